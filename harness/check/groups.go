@@ -153,21 +153,12 @@ func checkEachGroup(ctx context.Context, inputs []*Input, c Checker) Result {
 		}
 		results = append(results, res)
 	}
-	worstFirst := []Validity{Invalid, Unknown, Valid, NotObservable}
 	slices.SortStableFunc(results, func(a, b Result) int {
-		return slices.Index(worstFirst, a.Validity) - slices.Index(worstFirst, b.Validity)
+		return b.Validity.severity() - a.Validity.severity()
 	})
 	merged := results[0]
 	for _, res := range results[1:] {
-		switch res.Validity {
-		case merged.Validity:
-			merged.Findings = append(merged.Findings, res.Findings...)
-			if res.BlockedBy != merged.BlockedBy {
-				merged.BlockedBy = ""
-			}
-		case Unknown: // this matters if the findings are known issues
-			merged.Unexamined = cmp.Or(merged.Unexamined, res.Reason)
-		}
+		merged.Include(res)
 	}
 	merged.Summary, merged.Notes = strings.Join(summaries, "; "), notes
 	if merged.Details != nil {

@@ -37,7 +37,7 @@ func checkFinalSets(_ context.Context, ev *opcheck.Evaluation) (untested string,
 			}
 		}
 	}
-	if len(finals) == 0 {
+	if lacksFinalRead(ev.History, ev.Calls, finals) {
 		return ev.Untested(errNoFinalRead), nil
 	}
 	ev.Result.Summary = describeFinals(finals)
@@ -75,7 +75,7 @@ func (e eventualCounter) Check(ctx context.Context, in *check.Input) check.Resul
 		return res
 	}
 	finals := finalReads(in.History, calls)
-	if len(finals) == 0 {
+	if lacksFinalRead(in.History, calls, finals) {
 		res.Reason, res.Code = errNoFinalRead.Text, errNoFinalRead.Code
 		res.BlockedBy = errNoFinalRead.BlockedBy
 	} else {
@@ -106,10 +106,9 @@ func (e eventualCounter) Check(ctx context.Context, in *check.Input) check.Resul
 				op.Value = json.RawMessage("null")
 			}
 		})
-		got := e.Checker.Check(ctx, &check.Input{History: h, Promises: in.Promises})
-		if got.Validity != check.Valid {
-			got.Property = res.Property
-			return got
+		res.Include(e.Checker.Check(ctx, &check.Input{History: h, Promises: in.Promises}))
+		if res.Validity == check.Invalid {
+			return res
 		}
 	}
 }
@@ -208,6 +207,16 @@ func finalReads(h *history.History, calls []history.Call) map[string][]int32 {
 		}
 	}
 	return finals
+}
+
+// lacksFinalRead reports whether there is no final read at all, or none of a key that a client
+// changed. finals is the result of [finalReads].
+func lacksFinalRead(h *history.History, calls []history.Call, finals map[string][]int32) bool {
+	return len(finals) == 0 || slices.ContainsFunc(calls, func(c history.Call) bool {
+		op := h.Invocation(&c)
+		changed := !isRead(op.F) && c.Outcome == history.Ok && op.Process != history.Initial
+		return changed && finals[op.Key] == nil
+	})
 }
 
 // marksFinalReads reports whether a history says which of its reads are final.

@@ -45,7 +45,7 @@ func (c convergedRegisters) Check(ctx context.Context, in *check.Input) (res che
 		why := unmarkedLastRead(withLate.Findings[0].Time)
 		return check.Result{Reason: why.Text, Code: why.Code}
 	}
-	res.Validity, res.Reason, res.Code = withLate.Validity, withLate.Reason, withLate.Code
+	res.Include(withLate)
 	return res
 }
 

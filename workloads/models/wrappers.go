@@ -53,10 +53,12 @@ type withVersions struct{ wrapped }
 // Check implements [check.Checker].
 func (c withVersions) Check(ctx context.Context, in *check.Input) check.Result {
 	res := c.Checker.Check(ctx, in)
-	if res.Validity == check.Valid {
-		if v := Versions.Check(ctx, in); v.Validity == check.Invalid {
-			return v
-		}
+	if res.Validity == check.Invalid {
+		return res
+	}
+	versions := Versions.Check(ctx, in)
+	if res.Include(versions); res.Validity == check.Invalid {
+		res.Property, res.Summary, res.Details = versions.Property, versions.Summary, versions.Details
 	}
 	return res
 }

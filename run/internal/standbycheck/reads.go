@@ -34,37 +34,41 @@ func (r Reads) Check(ctx context.Context, in *check.Input) check.Result {
 					phrase.Time(until)
 			}
 		}
-		view, reads := withStandbyReads(in, until)
-		count = max(count, len(reads))
-		part := c.Check(ctx, view)
-		if part.Validity == check.Unknown {
-			unchecked += ", " + c.Name() + " (" + part.Reason + ")"
-		}
-		if until != history.Never && len(part.Findings) == 0 {
+		part, reads := checkStandbyReads(ctx, c, in, until)
+		count = max(count, reads)
+		if until != history.Never && part.Validity != check.Invalid {
 			// No failover explains a value that was never stored.
-			view, reads = withStandbyReads(in, history.Never)
-			part.Findings = slices.DeleteFunc(c.Check(ctx, view).Findings, func(f check.Finding) bool {
-				return !class.Class(f.Class).IsNeverStored()
-			})
+			all, _ := checkStandbyReads(ctx, c, in, history.Never)
+			part.Include(all.Only(func(f check.Finding) bool {
+				return class.Class(f.Class).IsNeverStored()
+			}))
 		}
-		for _, f := range part.Findings {
-			if slices.ContainsFunc(f.Ops, func(i int64) bool { return reads[i] }) && !mayBeLongFork(f) {
-				f.Text += "\nThis involves a read on a standby, which the history lists as failed."
-				res.Findings = append(res.Findings, f)
-			}
-		}
+		res.Include(part)
 	}
 	res.Summary = phrase.Count(count, "read") + " on standbys; not checked: " + unchecked
-	switch {
-	case len(res.Findings) > 0:
-		res.Validity, res.Reason = check.Invalid, res.Findings[0].Summary()
-	case ctx.Err() != nil:
-		res.Validity, res.Reason = check.Unknown, check.OutOfTime(context.Cause(ctx))
-	case count == 0:
+	if count == 0 && res.Validity == check.Valid {
 		res.Validity, res.Summary = check.NotObservable, ""
 		res.Reason = "no read on a standby could be checked before the end of the run"
 	}
 	return res
+}
+
+// checkStandbyReads runs c with the reads on standbys that ended before until, and counts them. The
+// result has only the findings that involve such a read.
+func checkStandbyReads(
+	ctx context.Context, c check.Checker, in *check.Input, until time.Duration,
+) (res check.Result, count int) {
+	view, reads := withStandbyReads(in, until)
+	if len(reads) == 0 {
+		return check.Result{Validity: check.NotObservable}, 0
+	}
+	res = c.Check(ctx, view).Only(func(f check.Finding) bool {
+		return slices.ContainsFunc(f.Ops, func(i int64) bool { return reads[i] }) && !mayBeLongFork(f)
+	})
+	for i := range res.Findings {
+		res.Findings[i].Text += "\nThis involves a read on a standby, which the history lists as failed."
+	}
+	return res, len(reads)
 }
 
 // checkers returns the checkers of the workload that allow stale reads without hiding them.

@@ -108,6 +108,8 @@ func TestReads(t *testing.T) {
 		{"a value that nobody wrote", mixed, check.Invalid, "ok write k1 1; standby read k1 7"},
 		{"an aborted write", mixed, check.Invalid, "fail write k1 1; standby read k1 1"},
 		{"an anomaly of the primary", mixed, check.Valid, "ok read k1 7; standby read k1 null"},
+		{"a read that cannot be checked", mixed, check.Unknown,
+			`ok append a1 1; standby txn - [["peek","a1",[1]]]`},
 		{"a recovery conflict", mixed, check.NotObservable, "ok write k1 1; fail read k1 7"},
 		{"writes that a failover discards", mixed, check.Valid,
 			"info write k1 1; info append a1 1; standby read k1 1; standby read a1 [1];" +
@@ -119,6 +121,9 @@ func TestReads(t *testing.T) {
 		{"a whole transfer", bank, check.Valid, `standby read - [["r","b0","99:1"],["r","b1","101:1"]]`},
 		{"half of a transfer", bank, check.Invalid, `standby read - [["r","b0","99:1"],["r","b1",null]]`},
 	} {
+		if c.workload == mixed { // as in any run, some register is read
+			c.calls += "; ok read k9 null"
+		}
 		h := historyOf(c.calls)
 		res := Reads{c.workload}.Check(t.Context(), &check.Input{History: h, Promises: h.Header})
 		if res.Validity != c.want {

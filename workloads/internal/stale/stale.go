@@ -10,7 +10,6 @@ package stale
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -66,8 +65,8 @@ func (filter staleReadFilter) Check(ctx context.Context, in *check.Input) check.
 			}
 		}
 	}
-	if found := filter.neverStored(ctx, in); len(found) > 0 && res.Validity != check.Invalid {
-		res.Validity, res.Findings, res.Reason, res.Code = check.Invalid, found, found[0].Summary(), ""
+	if res.Validity != check.Invalid {
+		res.Include(filter.neverStored(ctx, in))
 	}
 	if filter.Name() == "linearizability" {
 		res.Property = "linearizable writes and final reads"
@@ -85,20 +84,18 @@ func (filter staleReadFilter) Check(ctx context.Context, in *check.Input) check.
 	return res
 }
 
-// neverStored checks the hidden reads of lists and queues, which [Checker] does not know. It
-// returns only the findings that no delay explains.
-func (filter staleReadFilter) neverStored(ctx context.Context, in *check.Input) []check.Finding {
+// neverStored checks the hidden reads of lists and queues, which [Checker] does not know. Its
+// result has only the findings that no delay explains.
+func (filter staleReadFilter) neverStored(ctx context.Context, in *check.Input) check.Result {
 	if name := filter.Name(); name != "transactions" && name != "queue" {
-		return nil
+		return check.Result{Validity: check.NotObservable}
 	}
 	promises := in.Promises
 	if promises.Consistency != string(txn.ReadUncommitted) {
 		promises.Consistency = string(txn.ReadCommitted) // stronger levels only add cycles
 	}
 	res := filter.Checker.Check(ctx, &check.Input{History: in.History, Promises: promises})
-	return slices.DeleteFunc(res.Findings, func(f check.Finding) bool {
-		return !class.Class(f.Class).IsNeverStored()
-	})
+	return res.Only(func(f check.Finding) bool { return class.Class(f.Class).IsNeverStored() })
 }
 
 // checkWithReadsFrom checks the history without the reads that began before the time from.
