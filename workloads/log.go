@@ -138,7 +138,11 @@ func (w logWorkload) Do(ctx context.Context, conn sut.Conn, op history.Op) histo
 	case "read":
 		var argument payload.LogRead
 		if json.Unmarshal(op.Value, &argument) != nil || argument.From == nil {
-			entries, err := w.readWhole(exchange.WithReadToEnd(ctx), client, op.Key)
+			ctx, silent := exchange.WithReadToEnd(ctx)
+			entries, err := w.readWhole(ctx, client, op.Key)
+			if *silent {
+				op.Extra = map[string]json.RawMessage{payload.SilentEnd: payload.JSON(true)}
+			}
 			return Complete(op, true, entries, err)
 		}
 		entries, err := w.readPage(ctx, client, op.Key, *argument.From)

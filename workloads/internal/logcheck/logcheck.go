@@ -41,6 +41,9 @@ var (
 	errUnread = &reason.Error{Code: "acknowledged messages were not read",
 		Text: "the history ends before readers had received every acknowledged message, so " +
 			"messages were either lost or late"}
+	errSilentEnd = &reason.Error{Code: "a final read ended in silence",
+		Text: "the store sent nothing more to a final read that still lacked messages, so they were " +
+			"either lost or late; raise --op-timeout, or let the read end its stream"}
 	errAgainstRealTime = &reason.Error{Code: "offsets contradict real time",
 		Text: "a message has a lower offset than a message that was stored before it was sent; " +
 			"Jepsen and Maelstrom allow that, and a linearizable log does not"}
@@ -58,16 +61,19 @@ type tally struct {
 func checkLogs(ctx context.Context, ev *opcheck.Evaluation) (untested string, err error) {
 	t := tally{Classes: ev.Classes}
 	final := finalRound{start: stale.FinalRound(ev.History), isEarly: stale.EndedEarly(ev.Input)}
-	isAgainstRealTime := false
+	isAgainstRealTime, hasSilentEnd := false, false
 	err = forEachLog(ctx, ev, func(l *logHistory) {
 		l.check(final)
 		isAgainstRealTime = isAgainstRealTime || l.isAgainstRealTime
+		hasSilentEnd = hasSilentEnd || l.hasSilentEnd
 		t.add(l)
 	})
 	ev.Result.Summary = fmt.Sprintf("%s acknowledged and %d read, in %s",
 		phrase.Count(t.Acknowledged, "message"), t.Read, phrase.Count(t.Logs, "log"))
 	ev.Result.Details = payload.JSON(t)
 	switch {
+	case hasSilentEnd:
+		untested = ev.Untested(errSilentEnd)
 	case t.Unread > 0:
 		untested = fmt.Sprintf("%s (%s)", ev.Untested(errUnread), phrase.Count(t.Unread, "message"))
 	case t.Read == 0:

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/findingtest"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // call is an operation of a test. Times are in seconds, and an empty argument is none.
@@ -80,6 +81,24 @@ func judge(t testing.TB, in *check.Input, checkers ...check.Checker) *check.Verd
 const twoAppends = `n1 append 5 ok {"offset":0}
 	n1 append 6 ok {"offset":3}
 	`
+
+func TestSilenceProvesNoLoss(t *testing.T) {
+	for returned, want := range map[string]check.Validity{
+		"[[0,5],[3,6]]": check.Valid, "[[0,5]]": check.Unknown, "[]": check.Unknown,
+		"[[3,6]]": check.Invalid,
+	} {
+		h := &history.History{Complete: true}
+		for op := range historyOf(parse(twoAppends + "n1 final - ok " + returned)).Ops.All() {
+			if op.F == "read" && op.Type == history.Ok {
+				op.Extra = map[string]json.RawMessage{payload.SilentEnd: []byte("true")}
+			}
+			h.Ops.Append(op)
+		}
+		if v := judge(t, &check.Input{History: h}, Checker); v.Validity != want {
+			t.Errorf("%s, then silence: got %v (%s), want %v", returned, v.Validity, v.Reason, want)
+		}
+	}
+}
 
 func TestFindingExamplesOfLogs(t *testing.T) {
 	var examples []findingtest.Example

@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // finalRound is the last round of final reads.
@@ -42,10 +43,11 @@ func (l *logHistory) checkLosses(final finalRound) (found bool) {
 }
 
 // compareFinal finds the entries that r lacks although they were known when it began. If r may have
-// come too early to show a loss, it sets mayBeLost on them and does not list them as missing.
+// come or ended too early to show a loss, it sets mayBeLost on them instead of listing them.
 func (l *logHistory) compareFinal(r *read, isEarly bool) finalRead {
 	final := finalRead{read: r, offsets: map[*message][]int64{}}
 	began := l.ev.Calls[r.call].From
+	endedInSilence := l.ev.History.Completion(&l.ev.Calls[r.call]).Extra[payload.SilentEnd] != nil
 	for _, p := range r.places {
 		final.offsets[p.message] = append(final.offsets[p.message], p.offset)
 	}
@@ -59,6 +61,8 @@ func (l *logHistory) compareFinal(r *read, isEarly bool) finalRead {
 			continue
 		case isEarly || !l.ev.HadTimeToConverge(knownAt, began):
 			e.mayBeLost = true
+		case endedInSilence && final.mayFollow(e):
+			e.mayBeLost, l.hasSilentEnd = true, true
 		default:
 			final.missing = append(final.missing, e)
 		}
@@ -67,6 +71,12 @@ func (l *logHistory) compareFinal(r *read, isEarly bool) finalRead {
 }
 
 func (r finalRead) has(e *entry) bool { return slices.Contains(r.offsets[e.message], e.offset) }
+
+// mayFollow reports whether e may come after all that r returned.
+func (r finalRead) mayFollow(e *entry) bool {
+	isLater := len(r.places) == 0 || e.offset > r.places[len(r.places)-1].offset
+	return r.offsets[e.message] == nil && (isLater || e.offset == unknownOffset)
+}
 
 // reportLoss reports the first entry that r lacks. all has the final reads of every node.
 func (l *logHistory) reportLoss(r finalRead, all []finalRead) {

@@ -50,6 +50,7 @@ func (c *GRPC) listen(ctx context.Context, r httpclient.Request) (Response, erro
 		if _, err := c.http.Do(ctx, r); err != nil {
 			return Response{}, err
 		}
+		exchange.RecordSilence(ctx)
 	}
 	return Response{Status: http.StatusOK, Body: bytes.Join(frames, nil),
 		Headers: map[string]string{"grpc-status": "0", "grpc-encoding": stream.encoding}}, nil

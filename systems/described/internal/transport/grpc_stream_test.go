@@ -25,7 +25,7 @@ func TestSilenceEndsALogOnlyAfterALongWait(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), c.left)
 			defer cancel()
 			if c.toEnd {
-				ctx = exchange.WithReadToEnd(ctx)
+				ctx, _ = exchange.WithReadToEnd(ctx)
 			}
 			if got := (&GRPC{streamDelay: c.delay}).silenceLimit(ctx); got != c.want {
 				t.Errorf("%s: got %v, want %v", c.name, got, c.want)
