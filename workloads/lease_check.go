@@ -101,7 +101,9 @@ func (l *leaseHistory) add(c *opcheck.Operation) error {
 	case "renew":
 		l.renewals = append(l.renewals, c)
 	case "revoke":
-		l.revokes = append(l.revokes, c)
+		if c.Outcome != history.Ok || string(c.Response) != "false" { // or else it ended nothing
+			l.revokes = append(l.revokes, c)
+		}
 	case "read":
 	default:
 		return fmt.Errorf("a lease has no function %q", c.Begin.F)
@@ -186,9 +188,14 @@ func (l *leaseHistory) overdueReason(faults []history.Fault, recovery time.Durat
 		return nil
 	}
 	last, since := l.sawLease[len(l.sawLease)-1], l.grant.To
+	allowed := 2*l.ttl + recovery
 	for _, c := range l.renewals {
-		if c.From < last.To {
+		switch {
+		case c.From >= last.To:
+		case c.Outcome == history.Ok:
 			since = max(since, c.To)
+		default: // it may arrive just before the lease expires, but only once
+			allowed += 2*l.ttl + recovery
 		}
 	}
 	for _, f := range faults {
@@ -196,7 +203,7 @@ func (l *leaseHistory) overdueReason(faults []history.Fault, recovery time.Durat
 			since = max(since, f.To)
 		}
 	}
-	if last.From-since <= 2*l.ttl+recovery {
+	if last.From-since <= allowed {
 		return nil
 	}
 	return leaseOverdue(last.Begin.Key, l.ttl, last.From-since)

@@ -155,7 +155,7 @@ func (m Mixed) Deeds(begin, end *history.Op, outcome history.Type) ([]check.Effe
 // Checkers implements [Workload].
 func (m Mixed) Checkers() []check.Checker {
 	return []check.Checker{
-		partChecker{models.WithOwnWrites(newRegisterChecker()), "kde"},
+		partChecker{models.WithOwnWrites(newRegisterChecker()), "kdew"},
 		partChecker{models.Versions, "kw"}, // versions may restart after a delete
 		partChecker{models.WithOwnWrites(counterChecker), "c"},
 		partChecker{models.WithOwnWrites(models.Sets("p")), "sp"},

@@ -135,7 +135,6 @@ func sendTwice(
 
 // rewrittenRegister is [Register] with writes that repeat the current value. A store may count that
 // as a change or not, but later operations must see at least the version that the write returned.
-// Only the versions are checked, since many writes of one value are expensive to tell apart.
 type rewrittenRegister struct{ Register }
 
 // Needs implements [Workload].

@@ -140,6 +140,7 @@ func (elem *queueElement) withEnqueue(others ...*opcheck.Operation) []*opcheck.O
 // checkList checks the elements that a list operation returned.
 func (ev *queueEvaluation) checkList(r queueList) {
 	listed := map[string]bool{}
+	oldestListed := history.Never // when the first listed element was certainly enqueued
 	for _, v := range r.values {
 		elem := ev.byValue[v]
 		switch {
@@ -161,10 +162,13 @@ func (ev *queueEvaluation) checkList(r queueList) {
 		}
 		listed[v] = true
 		elem.enqueue.To = min(elem.enqueue.To, r.To) // the enqueue had taken effect by then
+		oldestListed = min(oldestListed, elem.enqueue.To)
 	}
 	for _, elem := range ev.items {
 		enqueuedBefore := elem.enqueue.Outcome == history.Ok && elem.enqueue.To < r.From
-		mayBeDequeued := elem.dequeue != nil && elem.dequeue.From <= r.To
+		// A dequeue without a response cannot have taken an element from behind a listed one.
+		mayBeDequeued := elem.dequeue != nil && elem.dequeue.From <= r.To &&
+			(elem.dequeueAcked || elem.enqueue.From <= oldestListed)
 		if enqueuedBefore && !mayBeDequeued && !listed[elem.value] {
 			f := opcheck.FindingOf(class.StaleRead, r.Operation,
 				[]*opcheck.Operation{r.Operation, elem.enqueue},

@@ -162,7 +162,7 @@ func (g *registerOps) Next(time.Duration, int) (history.Op, generator.State) {
 // write returns a write of a new value, either to key or to a new write-once key; see
 // [writeOnceKeys]. Write-once keys get short values, since the store has to keep them all. There
 // are no write-once keys if the load asks for a single key, since the store may have only that key.
-// There are none with g.rewrites either, since only versions are checked then.
+// There are none with g.rewrites either, which is about keys that are written again.
 func (g *registerOps) write(key string) history.Op {
 	i, once := 0, false
 	if g.n > 1 && !g.rewrites {

@@ -32,6 +32,8 @@ type watchResult struct {
 	watchPayload
 	oldRead // zero for a read of the newest version
 	*opcheck.Operation
+	// followsUnseenDelete is set for a read of an absent key if an unanswered delete explains it.
+	followsUnseenDelete bool
 }
 
 // keyWrite is a write or a delete, and the version it created.
@@ -49,17 +51,19 @@ type keyValue struct{ key, value string }
 type watchEvaluation struct {
 	*opcheck.Evaluation
 	watches    []*watchResult
-	reads      []*watchResult         // each read has exactly one event
+	reads      []*watchResult         // and deletes that found no key; each has one event
 	byValue    map[keyValue]*keyWrite // all writes
 	writes     []*keyWrite            // all writes, and the deletes that may have removed a key
 	byKey      map[string][]*keyWrite // the elements of writes, by key
 	byVersion  map[uint64]event       // the known changes by version
 	eventCount int                    // how many events all watchers received
+	// firstSeenBy has, by version, the watch or read that was the first to end with that change.
+	firstSeenBy map[uint64]*watchResult
 }
 
 func checkWatches(_ context.Context, base *opcheck.Evaluation) (untested string, err error) {
 	ev := &watchEvaluation{Evaluation: base, byValue: map[keyValue]*keyWrite{},
-		byVersion: map[uint64]event{}}
+		byVersion: map[uint64]event{}, firstSeenBy: map[uint64]*watchResult{}}
 	if err := ev.decode(); err != nil {
 		return "", err
 	}
@@ -67,12 +71,7 @@ func checkWatches(_ context.Context, base *opcheck.Evaluation) (untested string,
 	for _, w := range ev.writes {
 		ev.byKey[w.Begin.Key] = append(ev.byKey[w.Begin.Key], w)
 	}
-	for _, res := range ev.watches {
-		ev.checkEvents(res)
-	}
-	for _, res := range ev.reads {
-		ev.checkRead(res)
-	}
+	unseenDeletes := ev.checkResults()
 	versions := slices.Sorted(maps.Keys(ev.byVersion))
 	deliveredUpTo := uint64(0)
 	for _, res := range ev.watches {
@@ -81,8 +80,8 @@ func checkWatches(_ context.Context, base *opcheck.Evaluation) (untested string,
 	}
 	ev.checkVersionOrder()
 	undelivered := 0
-	for _, w := range ev.writes {
-		if w.version > deliveredUpTo {
+	for _, v := range slices.Concat(versions, unseenDeletes) {
+		if v > deliveredUpTo {
 			undelivered++
 		}
 	}
@@ -103,6 +102,24 @@ func checkWatches(_ context.Context, base *opcheck.Evaluation) (untested string,
 		untested = ev.Untested(silentWatchers(silent))
 	}
 	return untested, nil
+}
+
+// checkResults checks the events of watchers and the results of reads. It returns the result of
+// [watchEvaluation.assignDeletes].
+func (ev *watchEvaluation) checkResults() (unseenDeletes []uint64) {
+	for _, res := range ev.watches {
+		ev.checkEvents(res)
+	}
+	for _, res := range ev.reads {
+		if e := res.Events[0]; !e.isAbsent() {
+			ev.checkChange(res, e)
+		}
+	}
+	unseenDeletes = ev.assignDeletes()
+	for _, res := range ev.reads {
+		ev.checkRead(res)
+	}
+	return unseenDeletes
 }
 
 // silentNode returns a node whose final watch was confirmed, although none of its watchers ever
@@ -170,6 +187,9 @@ func (ev *watchEvaluation) decode() error {
 			}
 			if w.version > 0 || c.Outcome == history.Info {
 				ev.writes = append(ev.writes, w)
+			} else if ok { // it found the key absent
+				ev.reads = append(ev.reads,
+					&watchResult{Operation: c, watchPayload: watchPayload{Events: []event{w.event()}}})
 			}
 		case "read":
 			res := &watchResult{Operation: c, watchPayload: watchPayload{Events: make([]event, 1)}}
@@ -226,57 +246,11 @@ func (ev *watchEvaluation) checkEvents(res *watchResult) {
 	}
 }
 
-// mustReflect reports whether the read res must reflect the change w.
-func (res *watchResult) mustReflect(w *keyWrite) bool {
-	if res.At > 0 { // a read at an old version
-		return 0 < w.version && w.version <= res.At
-	}
-	return w.To < res.From
-}
-
-// checkRead checks that a read returned a change that a client made. That change must not be older
-// than a change that the read must reflect, or newer than the version that the read asked for.
-func (ev *watchEvaluation) checkRead(res *watchResult) {
-	e := res.Events[0]
-	var newest *keyWrite // of the changes that the read must reflect
-	for _, w := range ev.byKey[e.key] {
-		if res.mustReflect(w) && (newest == nil || w.version > newest.version) {
-			newest = w
-		}
-	}
-	// explainsAbsence reports whether w is a delete that may have come between newest and the read.
-	explainsAbsence := func(w *keyWrite) bool {
-		inRange := w.version >= newest.version && (res.At == 0 || w.version <= res.At)
-		return w.isDelete() && w.From < res.To && (w.version == 0 || inRange)
-	}
-	if string(e.value) != "null" {
-		ev.checkChange(res, e)
-	} else if newest == nil || slices.ContainsFunc(ev.byKey[e.key], explainsAbsence) {
-		return
-	}
-	switch isStale := newest != nil && newest.version > e.version; {
-	case res.At > 0 && e.version > res.At:
-		ev.report(class.WrongOldVersion, res, e.key, fmt.Sprintf("version %d or older", res.At),
-			"A read of %s as of version %d returned %s, which was not written until version %d.",
-			opcheck.Short(e.key), res.At, e.valueText(), e.version)
-	case res.At > 0 && isStale:
-		ev.report(class.WrongOldVersion, res, e.key, newest.event().valueText(),
-			"A read of %s as of version %d returned %s, although it should have seen the %s "+
-				"(version %d).",
-			opcheck.Short(e.key), res.At, e.valueText(), newest.event().describe(), newest.version)
-	case isStale:
-		ev.report(class.StaleRead, res, e.key, fmt.Sprintf("version %d or newer", newest.version),
-			"A read of %s returned %s, although %s had acknowledged a newer %s before the read began.\n"+
-				"The read returned version %d. Version %d was acknowledged at %s.", opcheck.Short(e.key),
-			e.valueText(), newest.Server(), newest.event().describe(), e.version, newest.version,
-			phrase.Time(newest.To))
-	}
-}
-
 // causeOf returns the operation that made a change, or nil. Deletes of a key can be told apart only
-// by version; if none matches, the cause may be any unanswered delete.
+// by version; if none matches, it returns the first unanswered delete, and
+// [watchEvaluation.assignDeletes] decides.
 func (ev *watchEvaluation) causeOf(e event) *keyWrite {
-	if string(e.value) != "null" {
+	if !e.isAbsent() {
 		return ev.byValue[keyValue{e.key, string(e.value)}]
 	}
 	var indeterminate *keyWrite
@@ -321,6 +295,9 @@ func (ev *watchEvaluation) checkChange(res *watchResult, e event) {
 		return
 	}
 	ev.byVersion[e.version] = e
+	if first := ev.firstSeenBy[e.version]; first == nil || res.To < first.To {
+		ev.firstSeenBy[e.version] = res
+	}
 }
 
 // checkGaps reports the first change that a watcher missed between the version it asked for and the

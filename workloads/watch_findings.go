@@ -33,9 +33,12 @@ func (w *keyWrite) event() event {
 	return event{w.Begin.Key, w.Begin.Value, w.version}
 }
 
+// isAbsent reports whether e is a delete, or the result of a read that found no key.
+func (e event) isAbsent() bool { return string(e.value) == "null" }
+
 // describe returns words such as "write of 5 to w1" or "delete of w1".
 func (e event) describe() string {
-	if string(e.value) == "null" {
+	if e.isAbsent() {
 		return "delete of " + opcheck.Short(e.key)
 	}
 	return "write of " + opcheck.Short(e.value) + " to " + opcheck.Short(e.key)
@@ -43,7 +46,7 @@ func (e event) describe() string {
 
 // valueText returns the value for use in a sentence.
 func (e event) valueText() string {
-	if string(e.value) == "null" {
+	if e.isAbsent() {
 		return "no value"
 	}
 	return opcheck.Short(e.value)

@@ -61,17 +61,12 @@ func lostWrites(
 		switch w, missing := acknowledged.missingFrom(read); {
 		case !missing || slices.Contains(reported[kind], read.Key):
 			continue
-		case !hadTime(calls[w.txn].To, calls[i].From):
+		case !hadTime(calls[w.witness].To, calls[i].From):
 			undecided = fmt.Sprintf("a final read of %s lacks an acknowledged write, but the nodes had no "+
 				"time to converge; %s", read.Key, advice)
 		case len(reported[kind]) < limit.FindingsOfClass.Value():
 			reported[kind] = append(reported[kind], read.Key)
-			value := phrase.Inline(w.value)
-			lost = append(lost, txn.Anomaly{Name: string(kind), Key: read.Key,
-				Txns: []int{w.txn, i}, Wrong: 1, Expected: "a state that reflects the write of " + value,
-				Text: fmt.Sprintf("The store acknowledged a write of %s to %s, but the write was missing "+
-					"from a final read, after the cluster had time to converge.", value,
-					phrase.InlineKey(read.Key))})
+			lost = append(lost, w.lostAnomaly(kind, read.Key, i))
 		}
 	}
 	return lost, undecided
@@ -87,6 +82,25 @@ type acknowledgedWrites struct {
 type txnWrite struct {
 	txn   int
 	value string
+	// witness is the transaction whose response showed the commit: txn, or a reader of its writes.
+	witness int
+}
+
+// lostAnomaly returns the anomaly that the final read at the index reader lacks w.
+func (w txnWrite) lostAnomaly(kind class.Class, key string, reader int) txn.Anomaly {
+	verb, value := "acknowledged", phrase.Inline(w.value)
+	if w.witness != w.txn {
+		verb = "committed"
+	}
+	x := txn.Anomaly{Name: string(kind), Key: key, Txns: []int{w.txn, reader}, Wrong: 1,
+		Expected: "a state that reflects the write of " + value,
+		Text: fmt.Sprintf("The store %s a write of %s to %s, but the write was missing from a final "+
+			"read, after the cluster had time to converge.", verb, value, phrase.InlineKey(key))}
+	if w.witness != w.txn {
+		x.Shown = []int{w.witness}
+		x.Text += "\nIts transaction got no response, but another transaction read its writes."
+	}
+	return x
 }
 
 // registerVersion is a state of a register. The value is empty if the register is absent.
@@ -99,21 +113,26 @@ func versionRead(read txn.Step) registerVersion {
 	return registerVersion{read.Key, read.Values[0]}
 }
 
-// acknowledgedBy returns the writes that were acknowledged by the time end. A write of a register
-// supersedes only its ancestors: the version that its transaction read, and so on. So if two
-// transactions overwrote the same version, a final read may return either write.
+// acknowledgedBy returns the writes that were known to be committed by the time end. A write of a
+// register supersedes only its ancestors: the version that its transaction read, and so on. So if
+// two transactions overwrote the same version, a final read may return either write.
 func acknowledgedBy(end int64, promised txn.Consistency, txns []txn.Txn) acknowledgedWrites {
 	all := acknowledgedWrites{map[string][]txnWrite{}, map[registerVersion]txnWrite{}}
 	var parents map[registerVersion]string
+	var readers map[int]int
 	if promised != txn.ReadUncommitted { // a dirty read may see a write that takes effect later
-		parents = parentValues(txns)
+		parents, readers = parentValues(txns), firstReaders(txns)
 	}
 	for i, t := range txns {
-		if t.Fate != txn.Committed || t.To > end {
+		witness, wasRead := readers[i]
+		if !wasRead {
+			witness = i
+		}
+		if txns[witness].Fate != txn.Committed || txns[witness].To > end {
 			continue
 		}
 		for _, s := range t.Steps {
-			switch w := (txnWrite{i, s.Value}); s.Kind {
+			switch w := (txnWrite{i, s.Value, witness}); s.Kind {
 			case txn.Append:
 				all.appends[s.Key] = append(all.appends[s.Key], w)
 			case txn.Write:
@@ -123,6 +142,33 @@ func acknowledgedBy(end int64, promised txn.Consistency, txns []txn.Txn) acknowl
 		}
 	}
 	return all
+}
+
+// firstReaders returns, for each transaction without a response whose writes were read, the
+// committed reader that ended first. Transactions are indexes.
+func firstReaders(txns []txn.Txn) map[int]int {
+	writers, readers := map[registerVersion]int{}, map[int]int{}
+	for i, t := range txns {
+		for _, s := range t.Steps {
+			if t.Fate == txn.Open && s.Kind != txn.Read {
+				writers[registerVersion{s.Key, s.Value}] = i
+			}
+		}
+	}
+	for i, t := range txns {
+		for _, s := range t.Steps {
+			for _, value := range s.Values {
+				w, isOpen := writers[registerVersion{s.Key, value}]
+				if !isOpen || t.Fate != txn.Committed {
+					continue
+				}
+				if first, known := readers[w]; !known || t.To < txns[first].To {
+					readers[w] = i
+				}
+			}
+		}
+	}
+	return readers
 }
 
 // supersede records that w is newer than its ancestors, the oldest of which is the absent register.

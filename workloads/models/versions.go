@@ -19,7 +19,7 @@ import (
 // values, against each other and against time. They are the store's own order of its writes, and
 // can show what values alone hide, for example a write that was applied twice in a row.
 //
-// The check is sound: an operation without a response may have created any version, or none. It is
+// The check is sound: an operation without a response may have created one version, or none. It is
 // not complete, since not every version is seen.
 var Versions = opcheck.Checker{ID: "versions", Evidence: check.AnyWrite,
 	Property: "versions count up with each write of a key",
@@ -125,14 +125,16 @@ func (ev *versionsEvaluation) checkKey(calls []int32) error {
 		return nil
 	}
 	var versions []*versionSeen
-	writeCount := map[string]int{} // how many operations write each value
+	writeCount := map[string]int{} // how many operations may have written each value
 	for _, i := range calls {
 		c := ev.Operation(i)
 		s, writtenValue, err := versionOf(c, ev.History.Completion(&c.Call).Version)
 		if err != nil {
 			return c.Errorf("%w", err)
 		}
-		writeCount[writtenValue]++
+		if mayHaveWritten(c) {
+			writeCount[writtenValue]++
+		}
 		if s.version > 0 {
 			versions = append(versions, new(s))
 		}
@@ -142,30 +144,39 @@ func (ev *versionsEvaluation) checkKey(calls []int32) error {
 	slices.SortStableFunc(versions, func(a, b *versionSeen) int {
 		return cmp.Compare(a.version, b.version)
 	})
-	firstByValue := map[string]*versionSeen{} // by value
+	byValue := map[string][]*versionSeen{} // the first sight of each version of a value
 	for i, s := range versions {
 		if i > 0 && versions[i-1].version == s.version && versions[i-1].value != s.value {
 			ev.report(class.OneVersionForTwoValues, versions[i-1], s, "",
 				"Version %d%s had two values, %s and %s, although each write must get its own version.",
 				s.version, s.KeyPhrase("of"), opcheck.Short(versions[i-1].value), opcheck.Short(s.value))
 		}
-		switch f := firstByValue[s.value]; {
-		case f == nil:
-			firstByValue[s.value] = s
-		case f.version != s.version && writeCount[s.value] < 2:
-			ev.report(class.WrittenTwice, f, s, fmt.Sprint("version ", f.version),
-				"The value %s%s appeared as version %d and again as version %d, although no client "+
-					"wrote it a second time.", opcheck.Short(s.value), s.KeyPhrase("of"), f.version, s.version)
-			writeCount[s.value]++ // report it only once
+		if seen := byValue[s.value]; seen == nil || seen[len(seen)-1].version != s.version {
+			byValue[s.value] = append(seen, s)
+			ev.checkWriteCount(byValue[s.value], writeCount[s.value])
 		}
 	}
 	for i, s := range versions {
-		if old := firstByValue[s.replaced]; s.wrote && s.replaced != "" && old != nil &&
-			writeCount[s.replaced] < 2 {
-			ev.checkCAS(versions[:i], old, s)
+		if old := byValue[s.replaced]; s.replaced != "" && len(old) == 1 && writeCount[s.replaced] < 2 {
+			ev.checkCAS(versions[:i], old[0], s)
 		}
 	}
 	return nil
+}
+
+// checkWriteCount reports the last of the versions of a value if it is the first that the writes of
+// that value do not account for. A value that no client wrote may be an initial value.
+func (ev *versionsEvaluation) checkWriteCount(versions []*versionSeen, writes int) {
+	if writes = max(writes, 1); len(versions) != writes+1 {
+		return
+	}
+	previous, s, again := versions[writes-1], versions[writes], "a second time"
+	if writes > 1 {
+		again = fmt.Sprintf("more than %d times, which its earlier versions account for", writes)
+	}
+	ev.report(class.WrittenTwice, previous, s, fmt.Sprint("version ", previous.version),
+		"The value %s%s appeared as version %d and again as version %d, although no client wrote it %s.",
+		opcheck.Short(s.value), s.KeyPhrase("of"), previous.version, s.version, again)
 }
 
 // checkTime reports versions that go back in time: an operation that begins after a response must
@@ -216,6 +227,14 @@ func (ev *versionsEvaluation) checkCAS(before []*versionSeen, old, s *versionSee
 			return
 		}
 	}
+}
+
+// mayHaveWritten reports whether a change was neither rejected nor a cas that did not swap.
+func mayHaveWritten(c *opcheck.Operation) bool {
+	var response payload.CASResponse
+	isMismatch := c.Begin.F == "cas" && c.Outcome == history.Ok &&
+		json.Unmarshal(c.Response, &response) == nil && !response.Swapped
+	return c.Outcome != history.Fail && !isMismatch
 }
 
 // versionOf returns the version in the response to a call, or a version of 0 if it has none.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -36,14 +37,17 @@ type object struct {
 	acknowledged []*change // the changes that succeeded, in order of completion
 
 	writers  map[string][]*change // the changes that may have produced a value
-	refused  map[string]*change   // by value, an operation that certainly did not write it
+	refused  map[string]*change   // by value, the first operation that certainly did not write it
 	valueOf  map[*change]string   // the value that each change wrote; empty if unknown
 	replaced map[*change]string   // the value that an acknowledged cas has replaced
+	// firstRead has, by value, the earliest end of a read of a register that returned it.
+	firstRead map[string]time.Duration
 }
 
 func newObject(kind Kind) *object {
 	return &object{kind: kind, writers: map[string][]*change{}, refused: map[string]*change{},
-		valueOf: map[*change]string{}, replaced: map[*change]string{}}
+		valueOf: map[*change]string{}, replaced: map[*change]string{},
+		firstRead: map[string]time.Duration{}}
 }
 
 // view is the state of an object that a read returned.
@@ -65,6 +69,11 @@ const absent = "null"
 func (o *object) add(op *opcheck.Operation) error {
 	value, happened, ok := string(op.Begin.Value), op.Outcome != history.Fail, op.Outcome == history.Ok
 	switch f := op.Begin.F; {
+	case f == "read" && ok && o.kind == Register:
+		if first, known := o.firstRead[string(op.Response)]; !known || op.To < first {
+			o.firstRead[string(op.Response)] = op.To
+		}
+		return nil
 	case f == "read", f == "add-again":
 		return nil
 	case o.kind == Counter:
@@ -91,7 +100,7 @@ func (o *object) add(op *opcheck.Operation) error {
 		}
 	}
 	if !happened {
-		o.refused[value] = op
+		o.refused[value] = cmp.Or(o.refused[value], op)
 		return nil
 	}
 	o.changes, o.valueOf[op] = append(o.changes, op), value
@@ -128,7 +137,7 @@ func (o *object) view(read *opcheck.Operation) (v view, anomaly class.Class, why
 	value := cmp.Or(string(read.Response), absent)
 	sources := begunBy(o.writers[value], read)
 	if len(sources) == 0 && value != absent {
-		return o.explainUnwritten(value)
+		return o.explainUnwritten(value, read)
 	}
 	if len(sources) == 0 && len(o.changes) > 0 && o.changes[0].Begin.Process == history.Initial {
 		return v, class.PhantomValue, "the register had an initial value and no client had deleted it"
@@ -142,6 +151,9 @@ func (o *object) view(read *opcheck.Operation) (v view, anomaly class.Class, why
 		}
 	}
 	unique := len(o.writers[value]) == 1 && value != absent
+	if unique { // the write takes effect once, and had done so when its value was first read
+		end = min(end, o.firstRead[value])
+	}
 	if len(sources) == 1 && value != absent {
 		v.newestChange = sources[0]
 	}
@@ -163,14 +175,19 @@ func begunBy(changes []*change, read *opcheck.Operation) []*change {
 }
 
 // explainUnwritten explains why a value cannot have been read.
-func (o *object) explainUnwritten(value string) (v view, anomaly class.Class, why string) {
-	switch {
-	case len(o.writers[value]) > 0:
-		v.relatedChange = o.writers[value][0]
-		return v, class.PhantomValue, "no client had begun to write " + opcheck.Short(value) + " yet"
-	case o.refused[value] != nil:
-		v.relatedChange = o.refused[value]
+func (o *object) explainUnwritten(
+	value string, read *opcheck.Operation,
+) (v view, anomaly class.Class, why string) {
+	switch refused := o.refused[value]; {
+	case refused != nil && refused.From <= read.To:
+		v.relatedChange = refused
 		return v, class.RefusedButDone, "the write of " + opcheck.Short(value) + " was rejected"
+	case refused != nil || len(o.writers[value]) > 0:
+		v.relatedChange = refused
+		if len(o.writers[value]) > 0 {
+			v.relatedChange = o.writers[value][0]
+		}
+		return v, class.PhantomValue, "no client had begun to write " + opcheck.Short(value) + " yet"
 	}
 	return v, class.PhantomValue, "no client ever wrote " + opcheck.Short(value)
 }
@@ -186,7 +203,7 @@ func (o *object) setView(read *opcheck.Operation) (v view, anomaly class.Class, 
 		adds := begunBy(o.writers[e], read)
 		switch {
 		case len(adds) == 0:
-			return o.explainUnwritten(e)
+			return o.explainUnwritten(e, read)
 		case has[e]:
 			return view{relatedChange: adds[0]}, class.Duplicated,
 				"a set can hold " + opcheck.Short(e) + " only once"

@@ -71,8 +71,8 @@ func checkReads(
 		if missed != nil {
 			ages[len(ages)-1] = op.From - missed.To
 		}
-		if checkedPromise(ev) == sut.Sequential {
-			s.check(ev, op, v, missed)
+		if checkedPromise(ev) == sut.Sequential && s.check(ev, op, v, missed) && o.kind == Register {
+			s.checkReturn(ev, op, o)
 		}
 		s.recordSighting(v.newestChange, op)
 	}

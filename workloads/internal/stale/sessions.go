@@ -1,6 +1,7 @@
 package stale
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -8,17 +9,26 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/reason"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // session is what a client has seen through one connection.
 type session struct {
-	number         int                 // positive, and unique in the history
-	requestedNode  string              // the node that the client sent its requests to
-	servingNode    string              // the node that served it
-	lastInvocation time.Duration       // the beginning of its latest operation
-	newest         sighting            // of the changes that the client saw, the last to begin
-	byKey          map[string]sighting // the change of each key that it saw last
+	number         int                     // positive, and unique in the history
+	requestedNode  string                  // the node that the client sent its requests to
+	servingNode    string                  // the node that served it
+	lastInvocation time.Duration           // the beginning of its latest operation
+	newest         sighting                // of the changes that the client saw, the last to begin
+	byKey          map[string]sighting     // the change of each key that it saw last
+	shown          map[string]*shownValues // by register
+}
+
+// shownValues is the sequence of values of a register that a session saw.
+type shownValues struct {
+	last    *opcheck.Operation
+	value   string                          // the value that last showed
+	changes map[string][]*opcheck.Operation // by value, the operations that showed a change to it
 }
 
 // sighting is a change, and the operation by which a session learned of it.
@@ -94,7 +104,7 @@ func (t sessionTracker) sessionOf(op *opcheck.Operation, requestedNode string) *
 			return s.lastInvocation-exitTimeTolerance <= at && at <= op.To+exitTimeTolerance
 		}) {
 		s = &session{number: int(op.Invoke) + 1, requestedNode: requestedNode, servingNode: node,
-			byKey: map[string]sighting{}}
+			byKey: map[string]sighting{}, shown: map[string]*shownValues{}}
 		t.byProcess[op.Begin.Process] = s
 	}
 	s.lastInvocation = op.From
@@ -115,8 +125,10 @@ func (s *session) recordSighting(c *change, witness *opcheck.Operation) {
 
 // check reports a read that returns an older state than the session has seen. Writes are
 // linearizable, so a state with a change has every change that ended before that change began.
-// missed is the result of [object.oldestMissed].
-func (s *session) check(ev *opcheck.Evaluation, read *opcheck.Operation, v view, missed *change) {
+// missed is the result of [object.oldestMissed]. ok is false after a report.
+func (s *session) check(
+	ev *opcheck.Evaluation, read *opcheck.Operation, v view, missed *change,
+) (ok bool) {
 	seen := s.byKey[read.Begin.Key]
 	switch {
 	case seen.change != nil && v.excludes(seen.change):
@@ -124,7 +136,7 @@ func (s *session) check(ev *opcheck.Evaluation, read *opcheck.Operation, v view,
 	case missed != nil && s.newest.change != nil && missed.To < s.newest.change.From:
 		seen = s.newest
 	default:
-		return
+		return true
 	}
 	known := "that change"
 	if missed != seen.change {
@@ -137,6 +149,30 @@ func (s *session) check(ev *opcheck.Evaluation, read *opcheck.Operation, v view,
 			"The client had kept the same connection, so its reads must not go back.",
 		read.KeyPhrase("of"), resultOf(read),
 		describe(missed), known)
+	return false
+}
+
+// checkReturn reports a read of a register that returns to a value once more than that value was
+// written. Each write takes effect at most once, even if it got no response.
+func (s *session) checkReturn(ev *opcheck.Evaluation, read *opcheck.Operation, o *object) {
+	key, value := read.Begin.Key, cmp.Or(string(read.Response), absent)
+	shown := s.shown[key]
+	if shown == nil {
+		shown = &shownValues{value: absent, changes: map[string][]*opcheck.Operation{}}
+		s.shown[key] = shown
+	}
+	if value != shown.value {
+		shown.changes[value] = append(shown.changes[value], read)
+		if writes := len(begunBy(o.writers[value], read)); len(shown.changes[value]) == writes+1 {
+			ev.ReportWrong(class.NonMonotonicRead, read,
+				append(slices.Clone(shown.changes[value]), shown.last), "a newer result",
+				"A read%s returned %s, although the same client had already seen a newer result.\n"+
+					"The client saw the key change to that %s, but at most %s can have caused it.",
+				read.KeyPhrase("of"), resultOf(read), phrase.Count(writes+1, "time"),
+				phrase.Count(writes, "request"))
+		}
+	}
+	shown.last, shown.value = read, value
 }
 
 // describe returns words such as "write of 5 to k1".
