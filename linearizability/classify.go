@@ -1,6 +1,7 @@
 package linearizability
 
 import (
+	"context"
 	"math"
 	"slices"
 
@@ -33,7 +34,9 @@ type convergence func(changed, read int64) bool
 // happened to the value. failed holds the writes that were reported as failed.
 //
 // It tries the classes from the most specific to the most general.
-func classify(all, failed []register.Op, p *provenCore, converged convergence) classification {
+func classify(
+	ctx context.Context, all, failed []register.Op, p *provenCore, converged convergence,
+) classification {
 	c := classification{class: class.NotLinearizable, basis: class.ByRegister, contradictedBy: -1,
 		failedWrite: -1, witness: -1}
 	step := &all[p.step]
@@ -48,7 +51,7 @@ func classify(all, failed []register.Op, p *provenCore, converged convergence) c
 	case register.Write:
 		return c
 	}
-	if c.failedWrite = abortedWrite(all, failed, p); c.failedWrite >= 0 {
+	if c.failedWrite = abortedWrite(ctx, all, failed, p); c.failedWrite >= 0 {
 		c.class = class.AbortedRead
 		return c
 	}
@@ -104,35 +107,43 @@ func (p *provenCore) since(all []register.Op, t int64) *provenCore {
 
 // abortedWrite returns the index in failed of a write that explains the value that the step found,
 // or -1. A failed write of that value explains it in two cases: no other operation had begun to
-// write the value, or the core stops being a proof once the failed write may have taken effect.
-func abortedWrite(all, failed []register.Op, p *provenCore) int32 {
+// write the value, or the history up to the step has an order if that write took effect.
+func abortedWrite(ctx context.Context, all, failed []register.Op, p *provenCore) int32 {
 	step := &all[p.step]
-	chosen := int32(-1) // the last failed write called before the step returned
-	for i := range failed {
-		f := &failed[i]
-		mayExplain := f.Mutates() && f.B == step.A && f.Call <= step.Ret
-		if mayExplain && (chosen < 0 || f.Call > failed[chosen].Call) {
-			chosen = int32(i)
+	isOnlySource, rewritten := !hasWriter(all, p.step), rewrittenAt(all, step)
+	for i, f := range slices.Backward(failed) {
+		if !f.Mutates() || f.B != step.A || f.Call > step.Ret {
+			continue
+		}
+		// Even if f had happened, such a write would have replaced its value.
+		overwrites := func(o register.Op) bool {
+			return ackedBefore(&o, step) && o.B != step.A && o.Call > f.Ret
+		}
+		if isOnlySource || f.Ret >= rewritten && !slices.ContainsFunc(all, overwrites) &&
+			isLegalWith(ctx, all, f, step) {
+			return int32(i)
 		}
 	}
-	if chosen < 0 || !hasWriter(all, p.step) {
-		return chosen
+	return -1
+}
+
+// isLegalWith reports whether the operations until the return of step have an order once the failed
+// write may have taken effect. A cas takes effect only if it finds the value that it expects.
+func isLegalWith(ctx context.Context, all []register.Op, failed register.Op, step *register.Op) bool {
+	failed.Maybe, failed.Ret = true, register.Never
+	ops := []register.Op{failed}
+	for _, o := range all {
+		switch {
+		case o.Call > step.Ret, o.ID == failed.ID && o.ID != step.ID:
+		case o.Ret <= step.Ret:
+			ops = append(ops, o)
+		case o.Mutates():
+			o.Maybe, o.Ret = true, register.Never
+			ops = append(ops, o)
+		}
 	}
-	if failed[chosen].Ret < rewrittenAt(all, step) || !proves(all, p.core) {
-		return -1
-	}
-	happened := failed[chosen]
-	overwrites := func(o register.Op) bool {
-		return ackedBefore(&o, step) && o.B != step.A && o.Call > happened.Ret
-	}
-	if slices.ContainsFunc(all, overwrites) {
-		return -1 // even if the failed write had happened, a later write would have replaced its value
-	}
-	happened.Maybe, happened.Ret = true, register.Never
-	if proves(append(slices.Clone(all), happened), p.core) {
-		return -1
-	}
-	return chosen
+	budget := register.Budget{Steps: decisionSteps(), Bytes: DefaultBudget().Bytes}
+	return Decide(ctx, ops, budget).Answer == register.Legal
 }
 
 // appliedFailure looks for a failed write that took effect, and so explains the mismatch that step
@@ -355,11 +366,6 @@ func newerStaysVisible(all []register.Op, staleOp *register.Op) int32 {
 	return firstObserver(all, func(o *register.Op) bool {
 		return o.Call > staleOp.Call && newer[o.A] && existedBefore[o.A]
 	})
-}
-
-// proves reports whether core proves that ops is not linearizable.
-func proves(ops []register.Op, core []int32) bool {
-	return proof.NewVerifier(ops, decisionSteps()).Proves(core)
 }
 
 // coreWithWitness returns the core together with the witness and the operations that it depends on,

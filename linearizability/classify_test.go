@@ -71,6 +71,16 @@ func TestStaleReadOrLostWrite(t *testing.T) {
 	}
 }
 
+func TestAFailedCASIsBlamedOnlyIfItCouldHaveSwapped(t *testing.T) {
+	for expected, want := range map[string]string{"5": "stale read", "6": "aborted read"} {
+		got := classOf(t, "0 1-2 ok write x 4", "0 3-4 ok write x 5", "0 5-6 ok write x 6",
+			"1 7-10 fail cas x ["+expected+",4]", "2 8-11 ok read x 4")
+		if got != want {
+			t.Errorf("a cas from %s: got %q, want %q", expected, got, want)
+		}
+	}
+}
+
 // TestLostStore checks a store that loses all its data.
 func TestLostStore(t *testing.T) {
 	core := []string{"0 1-2 ok write x 5", "2 11-12 ok read x null"}

@@ -75,10 +75,10 @@ func (s *explainer) finding(
 func (s *explainer) explain(
 	ctx context.Context, k *keyOps, r *invalidRegister, p provenCore,
 ) check.Finding {
-	v := classify(k.ops, k.failed, &p, s.converged)
+	v := classify(ctx, k.ops, k.failed, &p, s.converged)
 	if v.contradictedBy >= 0 {
 		worse := r.lostUpdate(ctx, p, v.contradictedBy)
-		if w := classify(k.ops, k.failed, &worse, s.converged); w.class == class.LostUpdate {
+		if w := classify(ctx, k.ops, k.failed, &worse, s.converged); w.class == class.LostUpdate {
 			p, v = worse, w
 		}
 	}
