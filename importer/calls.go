@@ -479,7 +479,7 @@ func (r *reader) matchStart(pending []*call, end *call) (*call, error) {
 	case ties == 0 && !slices.ContainsFunc(r.calls, func(c *call) bool { return !c.isEndRecord }):
 		err := end.errorf("the file has only the ends of operations, and does not say when they began")
 		err.hint = "add an invoke record for each operation, or name the times: --map 'start=.NAME " +
-			"end=.NAME'; --map 'start=0 end=1' assumes nothing about their order"
+			"end=.NAME'; --map 'start=0 end=1' keeps only the order of each client"
 		return nil, err
 	case ties == 0:
 		err := end.errorf("an operation of %s ends here, but no matching operation has begun", clientName)

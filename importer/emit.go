@@ -22,6 +22,7 @@ type emitter struct {
 func (r *reader) emitHistory(all []*call, events []event) {
 	e := &emitter{r, processTable{numbers: map[string]history.Process{},
 		busy: map[history.Process]bool{}}}
+	r.out.clients = map[history.Process]string{}
 	for _, c := range all {
 		e.clients.next = max(e.clients.next, numberOf(c.facts.client())+1)
 	}
@@ -55,7 +56,7 @@ func (e *emitter) emit(ev *event) {
 	case c.f == "":
 		return
 	case !ev.isEnd:
-		c.process = e.clients.acquire(c.facts.client())
+		e.assignProcess(c)
 		op.Process = c.process
 	default:
 		delete(e.clients.busy, c.process)
@@ -73,6 +74,22 @@ func (e *emitter) emit(ev *event) {
 		e.append(ev, op)
 	}
 	e.keepRecorded(ev, op, first)
+}
+
+// assignProcess gives c the process of its client, or another one if that is busy. The order of the
+// client's operations is then lost, which matters to the models that check it.
+func (e *emitter) assignProcess(c *call) {
+	client := c.facts.client()
+	c.process = e.clients.acquire(client)
+	if _, known := e.out.clients[c.process]; known || isNull(client) {
+		return
+	}
+	e.out.clients[c.process] = nameOf(client)
+	if c.process != e.clients.number(client) && (e.opts.Sessions || e.opts.Reads == "sequential") {
+		e.out.addDoubt(Doubt{Line: c.line, Valid: true,
+			Text: "a client has several operations in progress, so its order was not checked",
+			Hint: "--map 'process=.NAME' names a field whose operations follow each other"})
+	}
 }
 
 // append appends an operation to the history.

@@ -46,6 +46,10 @@ type Options struct {
 	Reads string
 	// Sessions says that the model checks the order of each client's transactions.
 	Sessions bool
+	// OnlyProvedOrder forbids ordering the operations of different clients by their lines. If the
+	// times are coarse, only one client may then keep its order: orderedClient, if that is set.
+	OnlyProvedOrder bool
+	orderedClient   string
 
 	// The unexported options select the alternative interpretation of a [Question]. unknownOutcomes
 	// says how to treat outcomes that are not understood, and incrementAnswer says what increments
@@ -93,7 +97,8 @@ type Reading struct {
 	complete   bool       // no file was truncated
 	locations  []location // where each operation of History is in the file
 	files      []sourceFile
-	fieldsRule string // the map rule that finds the fields of operations in the current file
+	fieldsRule string                     // the map rule that finds the fields of operations in the current file
+	clients    map[history.Process]string // the name of each process in the file
 	// recorded holds the original form of the operations that were rewritten for a model, by their
 	// position in History.
 	recorded map[int]recordedOp

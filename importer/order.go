@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // event is the start or the end of an operation.
@@ -17,6 +15,12 @@ type event struct {
 	*call
 	isEnd bool
 	time  int64
+
+	// The fields below sort the events of operations that have one record each. number counts these
+	// operations in the order of their lines, turn orders events with the same time, and begin is
+	// the start that belongs to an end.
+	number, turn int
+	begin        *event
 }
 
 // position returns the position of ev in the file.
@@ -39,7 +43,7 @@ func (c *call) endLocation() location {
 }
 
 // eventsOfWholeRecords returns the sorted events of operations that have one record each. An
-// operation that begins at the instant when another ends overlaps it.
+// operation that begins at the instant when another client's operation ends overlaps it.
 func (r *reader) eventsOfWholeRecords() []event {
 	first := int64(math.MaxInt64)
 	for _, c := range r.calls {
@@ -47,18 +51,32 @@ func (r *reader) eventsOfWholeRecords() []event {
 			first = min(first, c.startTime)
 		}
 	}
-	var all []event
-	for _, c := range r.calls {
+	spans := make([]span, len(r.calls))
+	for i, c := range r.calls {
 		if c.startTime == missing { // the operation may have begun at any time
 			c.startTime, r.lacksTimes = min(first, c.endTime), true
 		}
-		all = append(all, event{call: c, time: c.startTime})
+		spans[i].start = &event{call: c, time: c.startTime, turn: -1}
 		if c.endTime != missing {
-			all = append(all, event{call: c, isEnd: true, time: c.endTime})
+			spans[i].end = &event{call: c, isEnd: true, time: c.endTime, number: i, turn: math.MaxInt,
+				begin: spans[i].start}
+		}
+	}
+	r.keepClientOrder(spans)
+	return sortedEvents(spans)
+}
+
+// sortedEvents returns the events in order, with strictly increasing times.
+func sortedEvents(spans []span) (all []event) {
+	for _, op := range spans {
+		all = append(all, *op.start)
+		if op.end != nil {
+			op.end.time = max(op.end.time, op.start.time)
+			all = append(all, *op.end)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b event) int {
-		return cmp.Or(cmp.Compare(a.time, b.time), collect.FalseFirst(a.isEnd, b.isEnd))
+		return cmp.Or(cmp.Compare(a.time, b.time), cmp.Compare(a.turn, b.turn))
 	})
 	times := make([]int64, len(all))
 	for i := range all {

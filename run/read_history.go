@@ -33,6 +33,9 @@ func checkAlternatives(
 		if v.Validity == check.Unknown {
 			return r, nil, nil
 		}
+		if op, ok := firstWrongOp(v); ok && basis == r {
+			q = r.About(q, op)
+		}
 		if !canChangeVerdict(q, v) || triedOptions[q.Else] {
 			continue
 		}
@@ -67,6 +70,20 @@ func checkAlternatives(
 		markUnknown(v, "the verdict depends on this: "+strings.Join(ambiguities, "; "))
 	}
 	return basis, ambiguities, nil
+}
+
+// firstWrongOp returns the index of the operation that shows the first violation in v.
+func firstWrongOp(v *check.Verdict) (index int64, ok bool) {
+	for _, res := range v.Results {
+		for _, f := range res.Findings {
+			if f.Wrong != nil {
+				return f.Wrong.Op, true
+			} else if len(f.Ops) > 0 {
+				return slices.Max(f.Ops), true
+			}
+		}
+	}
+	return 0, false
 }
 
 // canChangeVerdict reports whether the other interpretation of the ambiguity q could change v.
@@ -178,6 +195,8 @@ type CheckOptions struct {
 	// Explain receives how the first operations were understood; nil for no explanation, see
 	// [Explain].
 	Explain io.Writer
+	// OnlyProvedOrder is for a history that is saved without its ambiguities; see [importer.Options].
+	OnlyProvedOrder bool
 
 	// spreadTimes spreads out the times that the importer invents for a history without times, so that
 	// reports are readable.
@@ -202,7 +221,7 @@ func ReadHistory(path string, opts CheckOptions) (*importer.Reading, error) {
 		Reads: opts.staleReads(), Refused: opts.FailedCASIsMismatch, Map: opts.FieldMap,
 		Sessions: txn.Consistency(cmp.Or(opts.Consistency, level)).IsStrongSession(),
 		Paced:    opts.spreadTimes,
-		Initial:  opts.InitialValues})
+		Initial:  opts.InitialValues, OnlyProvedOrder: opts.OnlyProvedOrder})
 	if err != nil {
 		return nil, err
 	}

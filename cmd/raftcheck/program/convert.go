@@ -59,6 +59,7 @@ func convertCmd() *cobra.Command {
 			}
 			defer saved.Close()
 			ctx := cmd.Context()
+			opts.OnlyProvedOrder = true
 			reading, err := untilInterrupted(ctx, func() (*importer.Reading, error) {
 				return run.ReadHistory(saved.HistoryPath(), opts)
 			})
