@@ -91,12 +91,9 @@ func (t *Timeline) addExits(h *history.History) {
 		node, at := x.Op.Node, x.Op.Time
 		x.Booting = x.Booting || t.At(node, at-1).State == Booting
 		t.attributeExit(x)
-		state, restartAt := Exited, t.HealedAll(at)
+		state, restartAt := Exited, t.restartTime(x)
 		if x.Killed {
-			state, restartAt = Stopped, at
-			if x.Cause >= 0 && !t.Faults[x.Cause].Harms.Any(history.RestartsProcess) {
-				restartAt = t.Faults[x.Cause].To
-			}
+			state = Stopped
 		}
 		t.add(node, Span{State: state, From: at, To: min(restartAt, x.BackAt), Cause: x.Cause})
 		if h.Header.Attached.Hides(node) {
@@ -107,6 +104,17 @@ func (t *Timeline) addExits(h *history.History) {
 			neverCameBack: x.BackAt == history.Never && lastServed(h)-t.rebootLimit > restartAt})
 		t.addWarmUp(x, restartAt, statuses)
 	}
+}
+
+// restartTime returns when the node of x was started again.
+func (t *Timeline) restartTime(x *Exit) time.Duration {
+	switch {
+	case !x.Killed:
+		return t.HealedAll(x.Op.Time)
+	case x.Cause >= 0 && !t.Faults[x.Cause].Harms.Any(history.RestartsProcess):
+		return t.Faults[x.Cause].To
+	}
+	return x.Op.Time
 }
 
 // addHiddenBoot marks a restarted node behind a load balancer as Unknown for the whole boot limit,

@@ -38,6 +38,7 @@ var exemptions = []struct {
 	{"few requests", Exempt, fewRequests},
 	{"declined", Exempt, declined},
 	{"uncertain voters", Undecided, uncertainVoters},
+	{"slow boot", Undecided, slowBoot},
 	{"unsuitable requests", Undecided, unsuitableRequests},
 	{"possible refusals", Undecided, possibleRefusals},
 	{"possible quota", Undecided, doubtfulErrors(api.OverQuota)},
@@ -96,6 +97,23 @@ func uncertainVoters(c *candidate) Exemption {
 		"which had no quorum")
 	e.Code = "the store changes its own voters"
 	return e
+}
+
+// slowBoot withholds the verdict for the time in which restarted nodes may still have been booting;
+// see [timeline.Timeline.WithSlowBoots].
+func slowBoot(c *candidate) Exemption {
+	slow := c.slowBoots()
+	if slow == nil {
+		return Exemption{}
+	}
+	mustServe := slow.Majorities()
+	if c.scope.Node != "" {
+		mustServe = slow.Healthy(c.scope.Node)
+	}
+	span := c.remove(c.gap.Without(mustServe))
+	return Exemption{Nodes: slow.Affected(span), Interval: span,
+		Reason: "restarted nodes may still have been booting; give the system file a status that " +
+			"names the leader, or lower --boot-limit"}
 }
 
 // removeLostQuorums removes the times of [timeline.Timeline.LostQuorums] that are certain, or the

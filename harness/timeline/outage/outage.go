@@ -94,6 +94,7 @@ type Run struct {
 	promises       *history.Header
 	finalReadsAt   time.Duration // when the final reads began
 	opTimeout      time.Duration // 0 if it is not known
+	slowBoots      func() *timeline.Timeline
 	latency        func() time.Duration
 	index          func() *requestIndex
 	clusterOutages func() []clusterOutage
@@ -115,6 +116,7 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 		finalReadsAt: timeline.Phase(h, "final"), everSucceeded: map[string]bool{}, promises: promises,
 		firstFinalRead: map[servicelevel.Scope]time.Duration{}, noStandby: t.WithoutStandby()}
 	r.lostQuorums = t.LostQuorums()
+	r.slowBoots = sync.OnceValue(func() *timeline.Timeline { return t.WithSlowBoots(h) })
 	r.calls, _ = h.Calls() // without calls there are no requests
 	r.latency = sync.OnceValue(func() time.Duration { return r.Requests.Quality().Latency })
 	r.index = sync.OnceValue(func() *requestIndex { return newRequestIndex(r.Requests) })
