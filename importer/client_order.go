@@ -154,7 +154,8 @@ func (r *reader) keepOneClientOrder(all []span, links map[string][]link) {
 		if op.end == nil || nameOf(op.start.facts.client()) == client {
 			continue
 		}
-		if n := sort.Search(len(kept), func(i int) bool { return kept[i].earliest > op.end.time }); n > 0 {
+		n := sort.Search(len(kept), func(i int) bool { return kept[i].earliest > op.end.time })
+		if n > 0 {
 			op.end.time = max(op.end.time, kept[n-1].end.time)
 		}
 	}

@@ -97,8 +97,9 @@ type Reading struct {
 	complete   bool       // no file was truncated
 	locations  []location // where each operation of History is in the file
 	files      []sourceFile
-	fieldsRule string                     // the map rule that finds the fields of operations in the current file
-	clients    map[history.Process]string // the name of each process in the file
+	fieldsRule string // the map rule that finds the fields of operations in the current file
+
+	clients map[history.Process]string // the name of each process in the file
 	// recorded holds the original form of the operations that were rewritten for a model, by their
 	// position in History.
 	recorded map[int]recordedOp

@@ -129,7 +129,9 @@ func abortedWrite(ctx context.Context, all, failed []register.Op, p *provenCore)
 
 // isLegalWith reports whether the operations until the return of step have an order once the failed
 // write may have taken effect. A cas takes effect only if it finds the value that it expects.
-func isLegalWith(ctx context.Context, all []register.Op, failed register.Op, step *register.Op) bool {
+func isLegalWith(
+	ctx context.Context, all []register.Op, failed register.Op, step *register.Op,
+) bool {
 	failed.Maybe, failed.Ret = true, register.Never
 	ops := []register.Op{failed}
 	for _, o := range all {

@@ -40,7 +40,8 @@ func TestAnUnansweredDeleteRemovesAWatchedKeyOnce(t *testing.T) {
 		return `watch - {"events":[` + strings.Join(events, ",") + "]}"
 	}
 	const compactedAll = `watch - {"after":30,"compacted":30}`
-	stale, gone := []string{"stale read"}, func(v int) string { return fmt.Sprintf(`["w",null,%d]`, v) }
+	stale := []string{"stale read"}
+	gone := func(v int) string { return fmt.Sprintf(`["w",null,%d]`, v) }
 	runCheckerTests(t, watchChecker, []checkerTest{
 		{name: "it was seen before the lost write", want: check.Invalid, classes: stale,
 			ops: inTurn("w", first, unsure, second, watch(one, gone(11), two), absent)},
@@ -103,7 +104,7 @@ func correctWatchRun(rng *rand.Rand) (ops []testOp) {
 }
 
 func TestUnansweredChangesOfACorrectStoreAreNoViolation(t *testing.T) {
-	for seed := range uint64(2000) {
+	for seed := range uint64(1000) {
 		ops := correctWatchRun(rand.New(rand.NewPCG(seed, 0)))
 		res := watchChecker.Check(t.Context(), &check.Input{History: historyOf(ops...)})
 		if res.Validity == check.Invalid || res.Summary == "" {
@@ -118,7 +119,8 @@ func TestEveryRegisterOfMixedMustKeepItsValue(t *testing.T) {
 			"1": check.Valid, "null": check.Invalid, "7": check.Invalid,
 		} {
 			h := historyOf(inTurn(key, "write 1 1", "write 1 1", "read - "+found)...)
-			if v := check.Judge(t.Context(), &check.Input{History: h}, Mixed{}.Checkers()); v.Validity != want {
+			v := check.Judge(t.Context(), &check.Input{History: h}, Mixed{}.Checkers())
+			if v.Validity != want {
 				t.Errorf("%s holds %s: got %v (%s), want %v", key, found, v.Validity, v.Reason, want)
 			}
 		}

@@ -26,7 +26,7 @@ type logHistory struct {
 	reads   []read // the reads that succeeded
 	// isAgainstRealTime is set if an imported log has offsets that contradict real time.
 	isAgainstRealTime bool
-	// hasSilentEnd is set if a final read lacks messages, but no response said that the log ends there.
+	// hasSilentEnd is set if a final read lacks messages, but the store had only fallen silent.
 	hasSilentEnd bool
 }
 
