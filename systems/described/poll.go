@@ -32,7 +32,7 @@ func (c *requestConn) poll(
 	get := *first.request
 	get.Method, get.Type, get.Body = http.MethodGet, "", tmpl.Text{}
 	ctx = exchange.WithObserver(ctx, nil) // the history shows the write as the request
-	var unclear error                     // set while the latest response may be the last that a correct store gives
+	var unclear error                     // see whyUnclear; it is about the latest response
 	for isDone := false; !isDone && err == nil; {
 		last = c.sendAndClassify(ctx, get.From.Key, &get, first.RequestData,
 			destination{first.from, path})
