@@ -10,25 +10,29 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/apicheck"
 	"github.com/raftcheck/raftcheck/run/internal/reference"
 )
 
+// The reasons for which a run gets no reference runs, apart from [Request.NoReference].
+const (
+	severalClients api.Reason = "the run had several clients"
+	endedEarly     api.Reason = "a failure ended the run early"
+)
+
 // whyNoReference says why the run gets no reference runs, or returns "".
 func (r *activeRun) whyNoReference() string {
 	switch clients, _ := r.Config.Clients(); { // Resolve has checked this
 	case clients != 1:
-		return "the run had several clients"
-	case capability.Of(r.System).API.Settle > 0:
-		return "the state also changes by itself"
+		return string(severalClients)
 	case r.InMemory():
 		return "the fake runtime has only one cluster"
 	case !r.earlyFailure.IsZero():
-		return "a failure ended the run early"
+		return string(endedEarly)
 	}
 	return r.NoReference
 }
@@ -57,7 +61,7 @@ func (r *activeRun) makeReferenceRuns(ctx context.Context) error {
 	script, err := apicheck.Script(h)
 	if err != nil || len(script.Steps) == 0 {
 		return errors.Join(err,
-			(&reference.Run{IsSkipped: true, Why: script.Cut}).Record(observe))
+			(&reference.Run{IsSkipped: true, Why: script.Cut.String()}).Record(observe))
 	}
 	r.say("repeating the requests on a calm cluster")
 	analysis := reference.NewAnalysis(script)
@@ -95,8 +99,13 @@ func (r *activeRun) referenceRun(
 			ctx context.Context, c cluster.Cluster, now func() time.Duration,
 		) (_ harness.Clients, err error) {
 			calm.Cluster = c
-			calm.Clients, err = r.clients(ctx, c, now)
-			return calm.Clients, err
+			if calm.Clients, err = r.clients(ctx, c, now); err != nil {
+				return nil, err
+			}
+			if err := calm.BeforeSetup(ctx, script, plan); err != nil {
+				return nil, errors.Join(err, calm.Clients.Close())
+			}
+			return calm.Clients, nil
 		},
 		Begin: func([]sut.Node) (harness.Recorder, error) {
 			run = calm.Execute(ctx, script, plan)

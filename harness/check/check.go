@@ -257,6 +257,15 @@ type Input struct {
 		all  *trace.Set
 		err  error
 	}
+	shared sync.Map // see [Shared]
+}
+
+// Shared returns the result of compute, which it calls only once for an input and a type. Checkers
+// of other packages share costly data with it.
+func Shared[T any](in *Input, compute func() T) T {
+	once, _ := in.shared.LoadOrStore((*T)(nil), sync.OnceValue(compute))
+	get, _ := once.(func() T)
+	return get()
 }
 
 // Calls is [history.History.Calls] of the history.

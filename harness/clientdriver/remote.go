@@ -184,6 +184,7 @@ func (r *Remote) callWithin(
 ) (reply, error) {
 	ch, observe := make(chan reply, 1), exchange.Observer(ctx)
 	req.Observe, req.Group = observe != nil, sut.GroupFrom(ctx)
+	req.BeforeSetup = sut.IsBeforeSetup(ctx)
 	r.mu.Lock()
 	if r.waiting == nil {
 		r.mu.Unlock()

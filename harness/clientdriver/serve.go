@@ -113,6 +113,9 @@ func handleRequest(ctx context.Context, local *Local, req request, now func() ti
 		return reply{ID: req.ID, Now: now(), Op: &d.Op, Leader: d.Leader}
 	}
 	ctx = sut.WithGroup(ctx, req.Group)
+	if req.BeforeSetup {
+		ctx = sut.BeforeSetup(ctx)
+	}
 	if req.Change != nil {
 		ids, err := local.change(ctx, *req.Change)
 		return reply{ID: req.ID, Now: now(), Changed: newChangeResult(ids, err)}

@@ -134,9 +134,10 @@ func Suspected(h *history.History) (names []cause.ID) {
 	if err != nil {
 		return nil // a damaged history suggests nothing
 	}
-	_, found, _ := analyze(&check.Input{History: h, Promises: check.PromisesOf(h)}, true)
-	if found.Wrong != nil {
-		names = append(names, cause.NewID(string(class.UnlikeReference), found.Wrong.Name))
+	if t, err := newTable(&check.Input{History: h, Promises: check.PromisesOf(h)}); err == nil {
+		for _, w := range t.analyze(true).Wrong {
+			names = collect.AppendUnique(names, cause.NewID(string(class.UnlikeReference), w.Name))
+		}
 	}
 	for _, c := range rec.checkpoints {
 		for _, r := range c.rows {

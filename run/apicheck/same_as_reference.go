@@ -27,90 +27,82 @@ func (SameAsReference) Name() string { return api.SameAsReference }
 // Check implements [check.Checker].
 func (SameAsReference) Check(_ context.Context, in *check.Input) check.Result {
 	res := check.Result{Property: "the responses are those of a calm cluster"}
-	t, found, err := analyze(in, false)
+	t, err := newTable(in)
 	if err != nil {
 		res.Reason = err.Error()
 		return res
 	}
-	checked := api.Checked{}
-	for name, rules := range found.Rules {
-		checked.Add(class.UnlikeReference, name, api.Scope{Rules: rules})
+	found := t.calm()
+	if found.err != nil {
+		res.Reason = found.err.Error()
+		return res
 	}
-	// The later responses do not count as unexamined: with a known issue, the run would be unknown,
-	// although it has checked more than a run without a reference.
-	if found.Wrong != nil {
-		res.Findings = append(res.Findings, t.unlikeFinding(found))
+	for _, w := range found.Wrong {
+		res.Findings = append(res.Findings, t.unlikeFinding(found, w))
 	}
 	for _, s := range found.Declined {
 		res.Findings = append(res.Findings, declinedFinding(s))
 	}
-	if !slices.ContainsFunc(found.Same, isAcceptedWrite) && res.Findings == nil {
-		res.Validity = check.NotObservable
-		res.Reason = "no accepted write was compared with a reference run" + since(found.Rest)
+	t.addCalmDoubts(&res, found)
+	if found.Runs > 0 {
+		res.Summary = found.summary()
+	}
+	isCompared := func(c reference.Cell) bool { return isAcceptedWrite(c) && c.NotCompared == "" }
+	if !slices.ContainsFunc(found.Cells, isCompared) && res.Findings == nil {
+		if res.Reason == "" {
+			res.Validity, res.Summary = check.NotObservable, ""
+			res.Reason = "no accepted write was compared with a reference run" + since(found.Rest)
+		}
 		return res
 	}
-	res.Details, _ = json.Marshal(checked) // it has only strings
-	res.Summary = summarize(found)
+	res.Details, _ = json.Marshal(found.checked()) // it has only strings
 	return conclude(res)
 }
 
-// analyze returns what the reference runs of a history prove. The table is nil without any.
-func analyze(in *check.Input, isQuick bool) (*table, reference.Result, error) {
-	runs, err := reference.RunsOf(in.History)
-	if len(runs) == 0 {
-		return nil, reference.Result{}, err
-	}
-	if runs[0].IsSkipped {
-		return nil, reference.Result{Rest: runs[0].Why}, nil
-	}
-	t, err := newTable(in)
-	if err != nil {
-		return nil, reference.Result{}, err
-	}
-	a := reference.NewAnalysis(t.script())
-	a.IsQuick = isQuick
-	for _, r := range runs {
-		a.Add(r)
-	}
-	return t, a.Result(), nil
-}
+func isAcceptedWrite(c reference.Cell) bool { return c.Kind == reference.Write && !c.Refused }
 
-func isAcceptedWrite(s *reference.Step) bool { return s.Kind == reference.Write && !s.Refused }
-
-func since(why string) string {
-	if why == "" {
+func since(why reference.Gap) string {
+	if why.Reason == "" {
 		return ""
 	}
-	return ", since " + why
+	return ", since " + why.String()
 }
 
-// summarize says what was compared, and names all that was not.
-func summarize(found reference.Result) string {
-	writes := 0
-	for _, s := range found.Same {
-		if s.Kind == reference.Write {
-			writes++
+// addCalmDoubts makes res undecided if the reference runs have left a difference open, or have
+// compared none of the reads that they were made for.
+func (t *table) addCalmDoubts(res *check.Result, found *calmResult) {
+	var reads []reference.Cell
+	hasWritten := false
+	for _, c := range found.Cells[:found.scripted] {
+		hasWritten = hasWritten || isAcceptedWrite(c)
+		if c.Kind == reference.Read && hasWritten && t.whyEmpty(c.Name) == "" {
+			reads = append(reads, c)
 		}
 	}
-	text := fmt.Sprintf("%s and %s as on a calm cluster, in %s", phrase.Count(writes, "write"),
-		phrase.Count(len(found.Same)-writes, "read"), phrase.Count(found.Runs, "reference run")) +
-		listed("; masked: ", found.Masked) + listed("; not repeatable: ", found.Unrepeatable)
-	if found.Wrong != nil {
-		text += "; nothing was compared after the difference"
-	} else if found.Rest != "" {
-		text += "; the rest was not compared" + since(found.Rest)
+	switch {
+	case found.Undecided != "":
+		res.Code = "a difference from a calm cluster was neither explained nor confirmed"
+		res.Reason = fmt.Sprintf("the response to %s differs from that of a calm cluster, but that "+
+			"proves nothing%s", found.Undecided, since(found.Rest))
+	case len(reads) > 0 && res.Findings == nil &&
+		!slices.ContainsFunc(reads, func(c reference.Cell) bool { return c.NotCompared == "" }):
+		why := reference.Gap{Reason: reads[0].NotCompared}
+		if why.Reason == found.Rest.Reason {
+			why = found.Rest
+		}
+		res.Code = "no read was compared with a reference run"
+		res.Reason = res.Code + since(why)
 	}
-	return text
 }
 
-// unlikeFinding describes the first response that differs from that of the reference runs.
-func (t *table) unlikeFinding(found reference.Result) check.Finding {
-	s := found.Wrong
+// unlikeFinding describes a response that differs from that of the reference runs.
+func (t *table) unlikeFinding(found *calmResult, wrong reference.Wrong) check.Finding {
+	s := wrong.Step
 	const calm = "a calm cluster"
 	f := check.Finding{Class: string(class.UnlikeReference), Request: s.Name, Time: s.Time,
-		Fields: found.Fields, Responses: []check.Response{
-			{From: s.Node, Text: describeResponse(s.Response, found.A)},
-			{From: calm, Text: describeResponse(found.Want, found.B)}}}
+		Fields: wrong.Fields, Responses: []check.Response{
+			{From: s.Node, Text: describeResponse(s.Response, wrong.A)},
+			{From: calm, Text: describeResponse(wrong.Want, wrong.B)}}}
 	kind, from := "read", s.Node
 	if s.Kind == reference.Write {
 		kind, f.Ops = "write", []int64{s.Op}
@@ -118,20 +110,20 @@ func (t *table) unlikeFinding(found reference.Result) check.Finding {
 	if s.ViaFollower {
 		from += ", a follower"
 	}
-	where := "They differ in " + phrase.Inline(strings.Join(found.Fields, ", "))
-	if slices.Contains(found.Fields, reference.IDField) {
+	where := "They differ in " + phrase.Inline(strings.Join(wrong.Fields, ", "))
+	if slices.Contains(wrong.Fields, reference.IDField) {
 		where = "Only one has a new ID, and the other an ID that it had returned before"
 	}
 	const maxPart = 2 * maxValueText
 	f.Text = fmt.Sprintf("The response to %s differs from that of a calm cluster after the same "+
 		"writes.\nThe %s was:\n  %s\n%s:\n  %s: %s\n  %s: %s", s.Name, kind, oneLine(s.Sent, s.String()),
-		where, from, oneLine(phrase.Truncate(found.A, maxPart), ""), calm,
-		oneLine(phrase.Truncate(found.B, maxPart), ""))
+		where, from, oneLine(phrase.Truncate(wrong.A, maxPart), ""), calm,
+		oneLine(phrase.Truncate(wrong.B, maxPart), ""))
 	var inFlight *request
 	var agreedAt time.Duration // the previous checkpoint
-	for _, same := range found.Same {
-		if same.Kind == reference.Read && same.Time < s.Time {
-			agreedAt = same.Time
+	for _, c := range found.Cells[:found.scripted] {
+		if c.Kind == reference.Read && c.NotCompared == "" && c.Time < s.Time {
+			agreedAt = c.Time
 		}
 	}
 	for i, w := range t.writes {
@@ -152,8 +144,11 @@ func (t *table) unlikeFinding(found reference.Result) check.Finding {
 		f.Text += fmt.Sprintf("\nThe last write that met a fault was sent at %s:\n  %s\n  %s: %s",
 			phrase.Time(w.begin.Time), oneLine(w.Sent, w.String()), w.begin.Node, w.describe())
 	}
-	f.Text += fmt.Sprintf("\nThe %d reference runs sent the writes to the leader, without faults. If "+
-		"this may differ, use \"ignore\" in the section \"api\".", found.Runs)
+	f.Text += fmt.Sprintf("\nThe %d reference runs sent the writes to the leader, without faults.",
+		found.Runs)
+	if first := found.Wrong[0]; first.Step != s {
+		f.Text += "\nThis may follow from the earlier difference in " + first.Name + "."
+	}
 	return f
 }
 

@@ -3,6 +3,7 @@ package apicheck
 import (
 	"cmp"
 	"encoding/json"
+	"math"
 	"slices"
 	"time"
 
@@ -25,7 +26,9 @@ func Script(h *history.History) (reference.Script, error) {
 }
 
 func (t *table) script() reference.Script {
-	s := reference.Script{Started: t.in.Promises.Started,
+	s := reference.Script{Started: t.in.Promises.Started, Booted: t.in.History.Ops.At(0).Time,
+		ChangesByItself: t.drift() > 0 || slices.ContainsFunc(t.checkpoints,
+			func(c *checkpoint) bool { return c.Settle > 0 }),
 		Steps: slices.Concat(t.writeSteps(), t.lookupSteps(), t.readSteps())}
 	ends := map[int64]int64{} // writes that overlap have mostly taken effect as they ended
 	for _, w := range t.writes {
@@ -40,53 +43,78 @@ func (t *table) script() reference.Script {
 	if i := slices.IndexFunc(s.Steps, func(s reference.Step) bool { return s.Time >= end }); i >= 0 {
 		s.Steps, s.Cut = s.Steps[:i], why
 	}
+	from, read := t.divergence()
+	for i := range s.Steps {
+		if s.Steps[i].Time >= from {
+			s.Steps[i].Diverged = read
+		}
+	}
 	for len(s.Steps) > 0 && s.Steps[len(s.Steps)-1].Kind == reference.Open { // it proves nothing
 		s.Steps = s.Steps[:len(s.Steps)-1]
 	}
 	return s
 }
 
+// The reasons for which a script ends before its history does.
+const (
+	crashed        api.Reason = "a node crashed"
+	changedByFault api.Reason = "a fault may change the responses"
+)
+
 // endOfScript returns the time from which a calm cluster may rightly differ from the history, or
-// from which another finding explains why it does.
-func (t *table) endOfScript() (end time.Duration, why string) {
+// could not repeat it.
+func (t *table) endOfScript() (end time.Duration, why reference.Gap) {
 	end = history.Never
-	endAt := func(at time.Duration, reason string) {
+	endAt := func(at time.Duration, reason api.Reason, detail string) {
 		if at < end {
-			end, why = at, reason
+			end, why = at, reference.Gap{Reason: reason, Detail: detail}
 		}
-	}
-	if t.drift() > 0 {
-		endAt(0, string(drifts))
 	}
 	for op := range t.in.History.Ops.Others() {
 		var f timeline.FaultRecord
 		var exit struct{ Asked bool }
 		switch {
 		case op.F == "exit" && json.Unmarshal(op.Value, &exit) == nil && !exit.Asked:
-			endAt(op.Time, op.Node+" crashed")
+			endAt(op.Time, crashed, op.Node)
 		case op.Process != history.Nemesis || !f.Decode(op.Value):
 		case op.F == faultname.Upgrade, op.F == faultname.Maintenance, f.Custom,
 			len(f.Members)+len(f.Undecided) > 0:
 			faults := t.in.History.Faults()
 			i := slices.IndexFunc(faults, func(o history.Fault) bool { return o.Step == f.Step })
 			if i >= 0 {
-				endAt(faults[i].Asked, "the fault "+faults[i].Name+" may change the responses")
+				endAt(faults[i].Asked, changedByFault, faults[i].Name)
 			}
 		}
-	}
-	var sincePrevious time.Duration // any later write may have gone to a node that differs
-	for _, c := range t.checkpoints {
-		for _, r := range c.rows {
-			if r.Across.Differs() {
-				endAt(c.Began, "the response to "+r.Name+" changed without writes")
-			}
-			if r.Between.Differs() && r.doubt == "" {
-				endAt(sincePrevious, "the nodes gave different responses to "+r.Name)
-			}
-		}
-		sincePrevious = c.Began + 1
 	}
 	return end, why
+}
+
+// divergence returns the time from which responses may come from a state that another checker has
+// found wrong, and the read that showed it.
+func (t *table) divergence() (from time.Duration, read string) {
+	from = history.Never
+	for _, r := range t.rows() {
+		if r.Across.Differs() && r.at.Began < from {
+			from, read = r.at.Began, r.Name
+		}
+		if !r.Between.Differs() || r.doubt != "" {
+			continue
+		}
+		var agreedAt time.Duration
+		if r.at.previous != nil {
+			agreedAt = r.at.previous.Began
+		}
+		replies := r.Responses()
+		usual := slices.MaxFunc(replies, func(a, b api.Reply) int { return len(a.Nodes) - len(b.Nodes) })
+		hasMajority := 2*len(usual.Nodes) > len(nodesOf(replies))
+		for _, w := range t.writes {
+			isUsual := hasMajority && slices.Contains(usual.Nodes, cmp.Or(w.end.ServedBy, w.begin.Node))
+			if !isUsual && agreedAt < w.begin.Time && w.begin.Time < from {
+				from, read = w.begin.Time, r.Name
+			}
+		}
+	}
+	return from, read
 }
 
 func (t *table) stepOf(r request, kind reference.Kind) reference.Step {
@@ -105,18 +133,19 @@ const heldUpLatency = 200 * time.Millisecond
 // writeSteps returns the writes that may have taken effect, or have got a response.
 func (t *table) writeSteps() (steps []reference.Step) {
 	var declined *reference.Step
-	var busyUntil time.Duration // by the earlier writes
+	// The lines of a history are in the order of one client. Its times come from two clocks.
+	var busyUntil int64 // the last line of the earlier writes
 	writes := slices.DeleteFunc(slices.Clone(t.writes),
 		func(w request) bool { return w.end.Type == history.Fail })
 	for i, w := range writes {
 		s := t.stepOf(w, reference.Write)
 		s.Declined, declined = declined, nil
-		next := request{begin: history.Op{Time: history.Never}}
+		next := request{begin: history.Op{Index: math.MaxInt64}}
 		if i+1 < len(writes) {
 			next = writes[i+1]
 		}
-		s.Overlaps = w.begin.Time < busyUntil || next.begin.Time < w.end.Time
-		busyUntil = max(busyUntil, w.end.Time)
+		s.Overlaps = w.begin.Index < busyUntil || next.begin.Index < w.end.Index
+		busyUntil = max(busyUntil, w.end.Index)
 		switch isRepeated := next.end.Type == history.Ok && next.ID() == w.ID(); {
 		case w.end.Type != history.Ok:
 			s.Kind = reference.Open
@@ -168,15 +197,30 @@ func (t *table) lookupSteps() (steps []reference.Step) {
 	return steps
 }
 
-// readSteps returns the reads on which all nodes agreed, at the checkpoints that followed writes.
+// readSteps returns the reads of the checkpoints that followed writes, if a calm cluster should
+// give their responses.
 func (t *table) readSteps() (steps []reference.Step) {
 	for _, r := range t.rows() {
-		reply, responds := r.ResponseOf(r.at.Leader)
-		if responds && !r.at.NoWrites && r.doubt == "" && len(r.Fields()) == 0 {
+		if reply, _ := r.ResponseOf(r.at.Leader); !r.at.NoWrites && t.whyNoStep(r) == "" {
 			steps = append(steps, reference.Step{Kind: reference.Read, Op: r.index, Time: r.at.Began,
 				Result: api.Result{Request: r.Request, Sent: r.Sent, Response: reply.Response},
-				Node:   r.source()})
+				Node:   r.source(), Ended: r.at.ended})
 		}
 	}
 	return steps
+}
+
+// whyNoStep says why a row has no response to set beside that of a calm cluster, or returns "".
+func (t *table) whyNoStep(r *row) api.Reason {
+	switch _, responds := r.ResponseOf(r.at.Leader); {
+	case r.doubt != "":
+		return r.doubt
+	case !responds:
+		return api.NoResponse
+	case len(r.Fields()) > 0:
+		return reference.Diverged
+	case r.Drift > 0:
+		return drifts
+	}
+	return ""
 }

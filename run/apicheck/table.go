@@ -196,7 +196,8 @@ func (t *table) tally() (sum api.Tally) {
 		sum.Writes = append(sum.Writes, count)
 	}
 	for _, name := range t.in.Promises.APIReads {
-		count := api.ReadTally{Name: name, NotCompared: map[string]int{}}
+		count := api.ReadTally{Name: name, NotCompared: map[string]int{}, Calm: t.calmReads(name),
+			Gap: t.gapOf(name)}
 		for _, r := range t.rows() {
 			if r.Name == name {
 				r.addTo(&count)
@@ -205,6 +206,22 @@ func (t *table) tally() (sum api.Tally) {
 		sum.Reads = append(sum.Reads, count)
 	}
 	return sum
+}
+
+// gapOf returns [api.ReadTally.Gap]. It is no gap that a read had nothing to show or to lose.
+func (t *table) gapOf(name string) api.Reason {
+	faults := t.in.History.Faults()
+	for _, r := range t.rows() {
+		if r.Name != name || len(faults) > 0 && r.at.Began < faults[0].Asked {
+			continue
+		}
+		switch why := cmp.Or(r.doubt, r.Between.NotCompared); why {
+		case "", notSent, api.NoResponse, api.NewRead, api.MayBeAdded:
+		default:
+			return why
+		}
+	}
+	return ""
 }
 
 func (r *row) addTo(count *api.ReadTally) {

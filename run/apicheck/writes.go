@@ -166,12 +166,12 @@ func refusedByFollowers(name string, writes []request) []check.Finding {
 // isAcceptedNext reports whether the next write repeats writes[i], and the leader accepted it. Both
 // must be undisturbed, and no other write may have changed the state between the two.
 func isAcceptedNext(writes []request, i int) bool {
-	overlapsEarlier := i > 0 && writes[i-1].end.Time > writes[i].begin.Time
+	overlapsEarlier := i > 0 && writes[i-1].end.Index > writes[i].begin.Index
 	if i+1 == len(writes) || overlapsEarlier {
 		return false
 	}
 	w, next := writes[i], writes[i+1]
-	overlapsLater := i+2 < len(writes) && writes[i+2].begin.Time < next.end.Time
+	overlapsLater := i+2 < len(writes) && writes[i+2].begin.Index < next.end.Index
 	return w.undisturbed && next.undisturbed && next.atLeader && next.accepted() &&
 		next.ID() == w.ID() && !overlapsLater
 }

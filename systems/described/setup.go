@@ -112,7 +112,7 @@ func (s *setup) initialise(ctx context.Context, n sut.Node) error {
 	if s.initialNodes > 0 { // the other nodes have no process yet
 		nodes = nodes[:min(s.initialNodes, len(nodes))]
 	}
-	shouldRun := len(s.spec.Init) > 0 && !s.initialised && nodes[0] == n
+	shouldRun := len(s.spec.Init) > 0 && !s.initialised && nodes[0] == n && !sut.IsBeforeSetup(ctx)
 	if shouldRun && s.attempt == nil {
 		s.attempt = s.startAttempt(ctx, nodes, s.stepsDone)
 	}

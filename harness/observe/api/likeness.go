@@ -3,131 +3,166 @@ package api
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"maps"
-	"math"
 	"reflect"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
+
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// Likeness compares the responses of two clusters that get the same requests. Their IDs and times
-// may differ, and so may the order of lists that are sorted by them. So it ignores the order of all
-// lists, and each field in which either response has a time or an ID that differs.
+// Likeness compares the responses of two clusters that get the same requests. Their IDs may differ,
+// and so may the order of lists that are sorted by them. So it maps the IDs, and ignores the order
+// of all lists.
 type Likeness struct {
-	// Volatile has the paths of the fields that were ignored for that reason.
-	Volatile map[string]bool
-
-	now      time.Time
-	dates    []string                     // of the days around now
-	partners map[pooledID]json.RawMessage // by an ID of the first cluster, that of the second
-	isTaken  map[pooledID]bool            // the IDs of the second cluster that have a partner
-	differs  map[string]bool              // the pools in which some partners differ
-	idWords  map[string]bool              // the words in which they differ
-	words    dataWords
+	idPairs
+	words dataWords
 }
 
-type pooledID struct{ pool, id string }
-
-// NewLikeness returns a Likeness for clusters that ran within a day of now.
-func NewLikeness(now time.Time) *Likeness {
-	l := &Likeness{Volatile: map[string]bool{}, now: now, partners: map[pooledID]json.RawMessage{},
-		isTaken: map[pooledID]bool{}, differs: map[string]bool{}, idWords: map[string]bool{},
-		words: dataWords{}}
-	for days := -1; days <= 1; days++ {
-		l.dates = append(l.dates, now.AddDate(0, 0, days).Format(time.DateOnly))
-	}
-	return l
-}
-
-var idWord = regexp.MustCompile(`[\w-]+`)
-
-// Pair makes partners of the IDs that the clusters have returned for the same request. It returns
-// false if one has returned a new ID, and the other an ID that it had returned before.
-func (l *Likeness) Pair(a, b Result) (isConsistent bool) {
-	for _, arg := range a.Args {
-		l.words.add(Decode(arg))
-	}
-	isConsistent = true
-	for pool, ids := range b.Captured {
-		for i, id := range ids {
-			var own json.RawMessage // nil if the first cluster's response got lost
-			if i < len(a.Captured[pool]) {
-				own = a.Captured[pool][i]
-			}
-			first, second := pooledID{pool, string(own)}, pooledID{pool, string(id)}
-			if partner := l.partners[first]; partner != nil || l.isTaken[second] {
-				isConsistent = isConsistent && (own == nil || bytes.Equal(partner, id))
-				continue
-			}
-			if own != nil {
-				l.partners[first], l.isTaken[second] = id, true
-				l.differs[pool] = l.differs[pool] || first != second
-			}
-			l.words.add(Decode(id))
-			x, y := idWord.FindAllString(Text(own), -1), idWord.FindAllString(Text(id), -1)
-			for _, word := range slices.Concat(x, y) {
-				l.idWords[word] = l.idWords[word] || slices.Contains(x, word) != slices.Contains(y, word)
-			}
-		}
-	}
-	maps.DeleteFunc(l.idWords, func(_ string, differs bool) bool { return !differs })
-	return isConsistent
-}
-
-// Partner returns the ID of the second cluster for one of the first, or nil. Without a partner,
-// isSafe says that the same text should mean the same to both.
-func (l *Likeness) Partner(pool string, id json.RawMessage) (_ json.RawMessage, isSafe bool) {
-	return l.partners[pooledID{pool, string(id)}], !l.differs[pool]
-}
-
-// IsTaken reports whether an ID of the second cluster has a partner.
-func (l *Likeness) IsTaken(pool string, id json.RawMessage) bool {
-	return l.isTaken[pooledID{pool, string(id)}]
-}
+// NewLikeness returns a Likeness for two clusters that have got no request yet.
+func NewLikeness() *Likeness { return &Likeness{idPairs: newIDPairs(), words: dataWords{}} }
 
 // Unlike is how two responses differ. A and B are the parts of each that the other lacks.
 type Unlike struct {
 	Fields []string
 	A, B   string
+	// Masks has the places that could not be compared in just these two responses.
+	Masks Masks
 }
 
-// Compare compares two responses, except for the masked fields. If aMayAdd is set, a may have
-// fields that b lacks. Of a body that is only a digest, nothing is known.
-func (l *Likeness) Compare(a, b Response, masks []Path, aMayAdd bool) Unlike {
+// Compare compares two responses to one request, except for the masked places. If aMayAdd is set, a
+// may have fields that b lacks.
+func (l *Likeness) Compare(a, b Result, masks Masks, aMayAdd bool) Unlike {
+	status, body := Field{statusField{}}, Place{Part: Shape}
 	switch {
-	case slices.Contains(masks, StatusField):
+	case a.Refused != b.Refused && masks[Place{Part: Outcome}] != "":
+		return Unlike{Masks: Masks{body: Varies, Place{Part: Status}: Varies}}
+	case a.Status != b.Status && (a.Refused != b.Refused || masks[Place{Part: Status}] == ""):
+		return Unlike{Fields: []string{StatusField}, A: status.ValueIn(a.Response),
+			B: status.ValueIn(b.Response)}
+	case a.Unread != "", b.Unread != "":
+		return Unlike{Masks: Masks{body: cmp.Or(a.Unread, b.Unread)}}
+	case isSameBody(a.Response, b.Response):
 		return Unlike{}
-	case a.Status != b.Status:
-		status := Field{statusField{}}
-		return Unlike{[]string{StatusField}, status.ValueIn(a), status.ValueIn(b)}
-	case a.Digest != "", b.Digest != "", bytes.Equal(a.Body, b.Body):
-		return Unlike{}
+	case a.Digest != "", b.Digest != "":
+		return Unlike{Masks: Masks{body: TooLarge}}
 	}
-	x, y := Decode(a.Body), Decode(b.Body)
+	e := echo{returned: capturedTexts(a)}
+	for _, arg := range a.Args {
+		e.sent = append(e.sent, Text(arg))
+	}
+	x, y, own := l.prepare(a, b, e)
 	if aMayAdd {
 		dropExtraFields(x, y)
 	}
-	v := volatile{map[string]bool{}, map[string]bool{}}
-	l.findVolatile(v, "", y)
-	l.findVolatile(v, "", x)
-	for path := range v.leaves {
-		l.Volatile[cmp.Or(path, ".")] = true
+	found := l.compareValues(x, y, masks, own)
+	found.Masks = own
+	return found
+}
+
+func isSameBody(a, b Response) bool {
+	if a.Digest == "" && b.Digest == "" {
+		return bytes.Equal(a.Body, b.Body)
 	}
-	x, y = v.strip("", x), v.strip("", y)
-	for _, mask := range masks {
-		remove := func(any) any { return removed{} }
-		x, y = replace(x, mask.names(), remove), replace(y, mask.names(), remove)
+	return a.Digest != Unread && a.Limit(0).Digest == b.Limit(0).Digest
+}
+
+func capturedTexts(r Result) (texts []string) {
+	for _, ids := range r.Captured {
+		for _, id := range ids {
+			texts = append(texts, Text(id))
+		}
 	}
-	if x, y = withoutCommon(sortLists(x), sortLists(y)); x == nil && y == nil {
+	return texts
+}
+
+// prepare decodes two bodies, and maps the IDs in the first. own is [Unlike.Masks].
+func (l *Likeness) prepare(a, b Result, e echo) (x, y any, own Masks) {
+	x, y, own = Decode(a.Body), Decode(b.Body), Masks{}
+	const secret = "[secret" // a history may hide a secret in only one of the responses
+	if bytes.Contains(a.Body, []byte(secret)) || bytes.Contains(b.Body, []byte(secret)) {
+		for at, texts := range l.textsBySpot([]any{x, y}) {
+			if slices.ContainsFunc(texts, func(t string) bool { return strings.Contains(t, secret) }) {
+				own[at.Place] = HasSecret
+			}
+		}
+	}
+	etag := HeaderPath("etag")
+	if bytes.Contains(a.Body, []byte(etag)) &&
+		!bytes.Equal(withoutHeaders(a.Body), withoutHeaders(b.Body)) {
+		own[Place{string(etag), Values}] = OtherBody
+	}
+	return l.mapIDs(x, y, e, own), y, own
+}
+
+// compareValues compares two decoded bodies with the same IDs, and changes them.
+func (l *Likeness) compareValues(x, y any, some, more Masks) Unlike {
+	masks := Masks{}
+	maps.Copy(masks, some)
+	maps.Copy(masks, more)
+	x, y = withoutCommon(sortLists(l.strip("", x, masks)), sortLists(l.strip("", y, masks)))
+	if x == nil && y == nil {
 		return Unlike{}
 	}
-	fields := l.words.differences("", x, y)
-	slices.Sort(fields)
-	return Unlike{slices.Compact(fields), string(encode(x)), string(encode(y))}
+	return Unlike{Fields: collect.Distinct(l.words.differences("", x, y)), A: string(encode(x)),
+		B: string(encode(y))}
+}
+
+// Vary returns the places in which two calm clusters have responded differently to one request,
+// each with the texts that only a has there. No number is taken for an ID just because the request
+// had it: a position in the log may equal an ID on a calm cluster, but not after an election.
+func (l *Likeness) Vary(a, b Result) (varied map[Place][]string) {
+	varied = map[Place][]string{}
+	switch {
+	case a.Refused != b.Refused:
+		return map[Place][]string{{Part: Outcome}: nil}
+	case a.Status != b.Status:
+		varied[Place{Part: Status}] = nil
+	}
+	if isSameBody(a.Response, b.Response) || a.Digest+b.Digest != "" || a.Unread+b.Unread != "" {
+		return varied
+	}
+	x, y, masks := l.prepare(a, b, echo{returned: capturedTexts(a)})
+	first, second := l.contents(x), l.contents(y)
+	for _, at := range slices.AppendSeq(slices.Collect(maps.Keys(first)), maps.Keys(second)) {
+		isSame := len(first[at]) == len(second[at]) && countMissing(first[at], second[at]) == 0
+		if !isSame && masks[at] == "" {
+			masks[at], varied[at] = Varies, slices.DeleteFunc(slices.Clone(first[at]),
+				func(text string) bool { return slices.Contains(second[at], text) })
+		}
+	}
+	// The same values may belong to other members of a list.
+	for _, field := range l.compareValues(x, y, masks, nil).Fields {
+		at := Place{strings.TrimPrefix(field, "."), Values}
+		if first[at] == nil {
+			at.Part = Shape
+		}
+		varied[at] = nil
+	}
+	return varied
+}
+
+// Places returns the places at which a response shows something, except for the masked ones.
+func (l *Likeness) Places(r Response, masks Masks) (places []Place) {
+	if status := (Place{Part: Status}); masks[status] == "" {
+		places = append(places, status)
+	}
+	isTelling := func(shape string) bool { return shape != scalarShape && shape != objectShape }
+	for at, texts := range l.contents(Decode(r.Body)) {
+		if masks[at] == "" && !masks.removes(at.Path) &&
+			(at.Part != Shape || slices.ContainsFunc(texts, isTelling)) {
+			places = append(places, at)
+		}
+	}
+	slices.SortFunc(places, ComparePlaces)
+	return places
+}
+
+// Values returns the [Values] of a response as texts.
+func (l *Likeness) Values(r Response) map[Place][]string {
+	all := l.contents(Decode(r.Body))
+	maps.DeleteFunc(all, func(at Place, _ []string) bool { return at.Part != Values })
+	return all
 }
 
 // dropExtraFields removes from the object a the fields that b lacks.
@@ -141,80 +176,6 @@ func dropExtraFields(a, b any) {
 			delete(objectA, name)
 		}
 	}
-}
-
-// volatile has the paths of the leaves, and of the objects whose keys, have times or IDs.
-type volatile struct{ leaves, keyed map[string]bool }
-
-func (l *Likeness) findVolatile(found volatile, path string, value any) {
-	switch v := value.(type) {
-	case map[string]any:
-		for key := range v {
-			found.keyed[path] = found.keyed[path] || l.isVolatile(key)
-		}
-		for key, member := range v {
-			l.findVolatile(found, childPath(path, key, found.keyed[path]), member)
-		}
-	case []any:
-		for _, element := range v {
-			l.findVolatile(found, path, element)
-		}
-	case string, json.Number:
-		if !found.leaves[path] && l.isVolatile(textOf(v)) {
-			found.leaves[path] = true
-		}
-	}
-}
-
-func textOf(leaf any) string {
-	if number, isNumber := leaf.(json.Number); isNumber {
-		return string(number)
-	}
-	text, _ := leaf.(string)
-	return text
-}
-
-// isVolatile reports whether a text has an ID that differs or the present date, or is the present
-// time since 1970, in any unit. A history may also hide a secret in only one of the responses.
-func (l *Likeness) isVolatile(text string) bool {
-	const day, unixDigits = 24 * 60 * 60, 10
-	if len(text) >= unixDigits {
-		if n, err := strconv.ParseFloat(text, 64); err == nil {
-			for _, unit := range []float64{1, 1e3, 1e6, 1e9} {
-				if math.Abs(n/unit-float64(l.now.Unix())) < day {
-					return true
-				}
-			}
-		}
-	}
-	hasDate := slices.ContainsFunc(l.dates, func(d string) bool { return strings.Contains(text, d) })
-	return hasDate || strings.Contains(text, "[secret") || len(l.idWords) > 0 &&
-		slices.ContainsFunc(idWord.FindAllString(text, -1), func(w string) bool { return l.idWords[w] })
-}
-
-// anyKey replaces all volatile keys of an object. With its digit, paths take it for data.
-const anyKey = "(keys 1 to n)"
-
-// strip returns a value without its volatile leaves and keys.
-func (found volatile) strip(path string, value any) any {
-	switch v := value.(type) {
-	case map[string]any:
-		for key, member := range v {
-			v[key] = found.strip(childPath(path, key, found.keyed[path]), member)
-		}
-		if found.keyed[path] {
-			return map[string]any{anyKey: slices.Collect(maps.Values(v))}
-		}
-	case []any:
-		for i := range v {
-			v[i] = found.strip(path, v[i])
-		}
-	case string, json.Number:
-		if found.leaves[path] {
-			return "…"
-		}
-	}
-	return value
 }
 
 // sortLists sorts all lists in a value.

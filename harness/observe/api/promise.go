@@ -57,6 +57,11 @@ type Checked map[class.Class]map[string]Scope
 type Scope struct {
 	Rules   Rules  `json:"rules,omitzero"`
 	Promise string `json:"promise,omitempty"`
+	// Fields are those that reference runs have compared. Rules.Ignore also has those that they have
+	// masked in some response.
+	Fields []string `json:"fields,omitempty"`
+	// Gap says why some responses were not compared, although the plan would have allowed it.
+	Gap Reason `json:"gap,omitempty"`
 }
 
 // Add adds a failure.

@@ -25,19 +25,23 @@ type ReadTally struct {
 	Name      string `json:"name"`
 	Same      int    `json:"same"`
 	Different int    `json:"different"`
+	// Calm counts the responses that were compared with those of a reference run.
+	Calm int `json:"calm,omitempty"`
 	// NotCompared counts the other results by their reason.
 	NotCompared map[string]int `json:"not_compared,omitempty"`
 	// Nodes is the largest number of nodes whose responses to one read were set side by side, even if
 	// some may have forwarded it. Across says that responses were compared before and after a fault.
 	Nodes  int  `json:"nodes"`
 	Across bool `json:"across,omitempty"`
+	// Gap says why the nodes' responses were not compared at some checkpoint after a fault.
+	Gap Reason `json:"gap,omitempty"`
 	// Accepted says that a checkpoint got a response which was no refusal.
 	Accepted bool `json:"accepted,omitempty"`
 	// Rules are those under which the responses were compared.
 	Rules Rules `json:"rules,omitzero"`
 }
 
-// Compared returns the number of results that are evidence.
+// Compared returns the number of the nodes' results that are evidence.
 func (r ReadTally) Compared() int { return r.Same + r.Different }
 
 // Tried returns the number of all results.
@@ -62,7 +66,7 @@ func (t Tally) String() string {
 		accepted += min(w.Accepted, 1)
 	}
 	for _, r := range t.Reads {
-		compared += min(r.Compared(), 1)
+		compared += min(r.Compared()+r.Calm, 1)
 	}
 	return fmt.Sprintf("%d of %d writes accepted; %d of %d reads compared", accepted, len(t.Writes),
 		compared, len(t.Reads))

@@ -2,143 +2,129 @@ package reference
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"math/bits"
 	"slices"
-	"strings"
-	"unicode"
 
 	"github.com/raftcheck/raftcheck/harness/observe/api"
-	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 const (
 	// maxRuns bounds the reference runs for one history, and maxFailures those of them that fail.
-	maxRuns, maxFailures = 14, 2
+	// After the first finding, at most maxLaterRuns follow.
+	maxRuns, maxFailures, maxLaterRuns = 14, 2, 4
 	// maxOpen is the number of open writes between two checkpoints of which all subsets are tried.
 	maxOpen = 3
 )
 
 // Analysis compares a script with its reference runs. A difference is a finding only if nothing
-// else explains it: neither chance, nor the term or the leader, nor the passing of time, nor the
-// outcome of a write without a response. Each of these needs a further run.
+// else explains it: neither chance, nor the term or the leader, nor the clock or the passing of
+// time, nor the outcome of a write without a response. Each of these needs a further run. The
+// comparison then goes on with the next difference.
 type Analysis struct {
 	Script
 	// IsQuick leaves out the paced run, which makes a finding only probable.
 	IsQuick bool
-	// Masks has the fields in which two reference runs have differed.
-	Masks Masks
 
-	runs []*comparedRun
-	// limit is the first step that is not compared, since the references differ in the outcome of such
-	// writes. After one of them, the history may have had another state than all references.
-	limit int
+	runs      []*comparedRun
+	variation variation
+	// known follows from the runs, unless isStale is set.
+	known   known
+	isStale bool
+	// runLimit is the number of runs after which no more are planned.
+	runLimit int
 }
 
 // comparedRun is a run with the result of its comparison with the script.
 type comparedRun struct {
 	*Run
-	// reach is the number of steps up to the first difference, or the end of the run.
-	reach    int
-	unlike   api.Unlike
-	volatile map[string]bool
+	likeness *api.Likeness
+	// steps has an element for each step that the run has carried out.
+	steps []api.Unlike
+	// reach is the number of steps up to the first difference that is no finding yet, or len(steps).
+	reach int
+}
+
+func (r *comparedRun) differs() bool { return r.reach < len(r.steps) }
+
+// fields returns the fields of the difference at r.reach, if there is one.
+func (r *comparedRun) fields() []string {
+	if !r.differs() {
+		return nil
+	}
+	return r.steps[r.reach].Fields
 }
 
 // NewAnalysis returns the analysis of a script without any runs.
 func NewAnalysis(s Script) *Analysis {
-	return &Analysis{Script: s, Masks: Masks{}, limit: len(s.Steps)}
+	return &Analysis{Script: s, variation: newVariation(), runLimit: maxRuns}
 }
 
 // Add takes note of a run.
 func (a *Analysis) Add(r *Run) {
-	hasLearned := false
 	for _, earlier := range a.runs {
-		if earlier.Changes != r.Changes {
-			hasLearned = a.learn(earlier.Run, r) || hasLearned
+		if earlier.Changes != r.Changes || earlier.IsShifted != r.IsShifted {
+			a.variation.add(a.Steps, earlier.Run, r)
 		}
 	}
-	a.runs = append(a.runs, &comparedRun{Run: r})
-	for i, run := range a.runs {
-		if hasLearned || i == len(a.runs)-1 {
-			a.compare(run)
-		}
-	}
+	a.runs, a.isStale = append(a.runs, &comparedRun{Run: r}), true
 }
 
-// learn masks the fields in which two runs differ, and reports whether there are new ones.
-func (a *Analysis) learn(first, second *Run) (hasLearned bool) {
-	l, returned := api.NewLikeness(a.Started), map[string]bool{} // by the writes of the second run
-	for i := range a.Steps {
-		s := &a.Steps[i]
-		x, y := first.Replies[s.Op], second.Replies[s.Op]
-		if first.End == s.Op || second.End == s.Op || s.Kind == Open && (x == nil) != (y == nil) {
-			break
+// update compares the runs with the script, and finds all differences that nothing explains.
+func (a *Analysis) update() {
+	if !a.isStale {
+		return
+	}
+	masks := a.variation.masks()
+	areMasksNew := !maps.EqualFunc(masks, a.known.masks, maps.Equal)
+	a.known, a.isStale = known{masks: masks}, false
+	for _, r := range a.runs {
+		if r.reach = 0; areMasksNew || r.likeness == nil {
+			a.compare(r)
 		}
-		if x == nil || y == nil {
-			continue
-		}
-		unlike := a.Masks.compare(l, s, x.result(s), y.result(s), false)
-		// A text that both runs know is no noise: they have chosen different objects.
-		hasChosen := slices.ContainsFunc(textsIn(api.Decode([]byte(unlike.A))),
-			func(text string) bool { return returned[text] })
-		for _, field := range unlike.Fields {
-			if s.isWrite() && (hasChosen || field == api.StatusField || field == IDField) {
-				a.limit = min(a.limit,
-					slices.IndexFunc(a.Steps, func(other Step) bool { return other.Name == s.Name }))
-				return hasLearned
-			}
-			key := maskKey(s)
-			a.Masks[key], hasLearned = collect.AppendUnique(a.Masks[key], api.Path(field)), true
-		}
-		if s.isWrite() {
-			for _, text := range textsIn(api.Decode(y.result(s).Body)) {
-				returned[text] = true
+	}
+	for {
+		for _, r := range a.runs {
+			for r.differs() && !a.known.isNew(&a.Steps[r.reach], r.steps[r.reach]) {
+				r.reach++
 			}
 		}
+		best := a.best()
+		if plans, doubt := a.untried(); !best.differs() || len(plans) > 0 || doubt.Reason != "" ||
+			a.followsChance(best) {
+			return
+		}
+		s := &a.Steps[best.reach]
+		a.known.wrong = append(a.known.wrong,
+			Wrong{s, best.Replies[s.Op].result(s).Response, best.steps[best.reach]})
 	}
-	return hasLearned
 }
 
-// textsIn returns the strings in a decoded JSON value that have a letter.
-func textsIn(value any) (texts []string) {
-	switch v := value.(type) {
-	case map[string]any:
-		return textsIn(slices.Collect(maps.Values(v)))
-	case []any:
-		for _, element := range v {
-			texts = append(texts, textsIn(element)...)
-		}
-	case string:
-		if strings.ContainsFunc(v, unicode.IsLetter) {
-			return []string{v}
-		}
-	}
-	return texts
-}
-
-// compare finds the first difference between a run and the script.
+// compare compares all responses of a run with the script.
 func (a *Analysis) compare(r *comparedRun) {
-	l := api.NewLikeness(a.Started)
-	r.unlike, r.volatile = api.Unlike{}, l.Volatile
-	for r.reach = 0; r.reach < len(a.Steps) && a.Steps[r.reach].Op != r.End; r.reach++ {
-		s := &a.Steps[r.reach]
-		if reply := r.Replies[s.Op]; reply != nil {
-			if r.unlike = a.Masks.compare(l, s, s.Result, reply.result(s), true); r.differs() {
-				return
-			}
+	r.likeness, r.steps = api.NewLikeness(), nil
+	for i := 0; i < len(a.Steps) && a.Steps[i].Op != r.End; i++ {
+		var unlike api.Unlike
+		if s := &a.Steps[i]; r.Replies[s.Op] != nil {
+			unlike = a.known.compare(r.likeness, s, r.Replies[s.Op].result(s))
 		}
+		r.steps = append(r.steps, unlike)
 	}
 }
 
-func (r *comparedRun) differs() bool { return r.unlike.Fields != nil }
+// followsChance reports whether the difference of r comes after a write that has no fixed outcome.
+// The history may then have had another state than all reference runs.
+func (a *Analysis) followsChance(r *comparedRun) bool {
+	writes := a.variation.byChance()
+	return slices.ContainsFunc(a.Steps[:r.reach+1],
+		func(s Step) bool { return slices.Contains(writes, s.Name) })
+}
 
 // best returns the first of the runs that agree with the script for longest, and then differ least.
 // One response may need two explanations, such as the term and the outcome of an open write.
 func (a *Analysis) best() *comparedRun {
 	return slices.MaxFunc(a.runs, func(x, y *comparedRun) int {
-		return cmp.Or(cmp.Compare(x.reach, y.reach), len(y.unlike.Fields)-len(x.unlike.Fields))
+		return cmp.Or(cmp.Compare(x.reach, y.reach), len(y.fields())-len(x.fields()))
 	})
 }
 
@@ -147,34 +133,36 @@ func (a *Analysis) Next() (_ Plan, isNeeded bool) {
 	if len(a.runs) == 0 {
 		return Plan{Steps: len(a.Steps)}, len(a.Steps) > 0
 	}
-	failures := 0
-	for _, r := range a.runs {
-		if r.HasFailed {
-			failures++
-		}
+	if a.update(); len(a.known.wrong) > 0 {
+		a.runLimit = min(a.runLimit, len(a.runs)+maxLaterRuns)
 	}
 	plans, _ := a.untried()
-	if len(plans) == 0 || len(a.runs) >= maxRuns || failures >= maxFailures {
+	if len(plans) == 0 || len(a.runs) >= a.runLimit || len(a.failed()) >= maxFailures {
 		return Plan{}, false
 	}
 	return plans[0], true
 }
 
+// failed returns the runs that have failed.
+func (a *Analysis) failed() []*comparedRun {
+	return slices.DeleteFunc(slices.Clone(a.runs), func(r *comparedRun) bool { return !r.HasFailed })
+}
+
 // untried returns the plans that may still get further than the best run, the likeliest first.
 // doubt says why a difference would prove nothing even if none of them did.
-func (a *Analysis) untried() (plans []Plan, doubt string) {
+func (a *Analysis) untried() (plans []Plan, doubt Gap) {
 	best := a.best()
 	switch {
-	case best.reach >= a.limit, !best.differs() && !best.HasFailed:
-		return nil, ""
+	case !best.differs() && !best.HasFailed:
+		return nil, Gap{}
 	case !best.differs():
-		return []Plan{a.planLike(best, best.reach)}, ""
+		return []Plan{a.planLike(best, best.reach)}, Gap{}
 	}
 	recent, older := a.openWrites(best)
 	doubt = a.doubt(best, len(recent))
 	recent = recent[:min(len(recent), maxOpen)]
 	largest := len(recent)
-	if doubt != "" { // these runs can only lead further, so try just the likeliest
+	if doubt.Reason != "" { // these runs can only lead further, so try just the likeliest
 		largest, older = 1, nil
 	}
 	for size := 1; size <= largest; size++ {
@@ -184,23 +172,46 @@ func (a *Analysis) untried() (plans []Plan, doubt string) {
 			}
 		}
 	}
-	// It follows the best run to the end, so that all their differences are learned at once.
-	shifted := a.planLike(best, len(a.Steps))
-	shifted.Changes, shifted.NotLeader = 1, a.runs[0].Leader
-	plans = slices.Insert(plans, min(len(plans), 1), shifted)
 	for i := range min(len(older), maxRuns) {
 		plans = append(plans, a.planWithOther(best, older, 1<<i))
 	}
-	if doubt == "" && !a.IsQuick {
-		shifted.Changes, shifted.IsPaced, shifted.Steps = 2, true, best.reach+1
-		plans = append(plans, shifted)
-	}
+	early, late := a.experiments(best, doubt.Reason == "")
+	plans = append(slices.Insert(plans, min(len(recent), 1), early...), late...)
 	return slices.DeleteFunc(plans, func(p Plan) bool { return a.wasTried(p, best) }), doubt
+}
+
+// experiments returns the plans that show what else than a bug makes responses differ from those of
+// r. The late ones are costly or unlikely to succeed. mayBeFinding asks for all that a finding needs.
+func (a *Analysis) experiments(r *comparedRun, mayBeFinding bool) (early, late []Plan) {
+	// It follows r to the end, so that all their differences are learned at once.
+	elected := a.planLike(r, len(a.Steps))
+	elected.Changes, elected.NotLeader = 1, a.runs[0].Leader
+	shifted, paced := elected, elected
+	shifted.IsShifted = true
+	early = []Plan{shifted}
+	// Not every machine can shift clocks, and not every store bears it.
+	if slices.ContainsFunc(a.failed(), func(r *comparedRun) bool { return r.IsShifted }) {
+		early, late = []Plan{elected}, []Plan{shifted}
+	}
+	paced.Changes, paced.IsPaced = 2, true
+	for i, unlike := range r.steps {
+		if a.known.isNew(&a.Steps[i], unlike) {
+			paced.Steps = i + 1
+		}
+	}
+	switch {
+	case a.IsQuick:
+	case a.ChangesByItself:
+		early = append(early, paced)
+	case mayBeFinding:
+		late = append(late, paced)
+	}
+	return early, late
 }
 
 // planLike returns the plan of a run that sends the same open writes as r in its first n steps.
 func (a *Analysis) planLike(r *comparedRun, n int) Plan {
-	plan := Plan{Changes: r.Changes, Steps: len(a.Steps), Sends: map[int64]bool{}, Masks: a.Masks}
+	plan := Plan{Changes: r.Changes, Steps: len(a.Steps), Sends: map[int64]bool{}, known: a.known}
 	for _, s := range a.Steps[:n] {
 		if s.Kind == Open {
 			plan.Sends[s.Op] = r.Replies[s.Op] != nil
@@ -229,7 +240,7 @@ func (a *Analysis) wasTried(p Plan, best *comparedRun) bool {
 			r.Changes == best.Changes && !maps.Equal(sends, a.planLike(best, r.reach).Sends)
 		maps.DeleteFunc(sends, func(op int64, isSent bool) bool { return isSent == p.Sends[op] })
 		return isComparable && r.differs() && len(sends) == 0 && r.IsPaced == p.IsPaced &&
-			r.Changes >= p.Changes
+			r.Changes >= p.Changes && (r.IsShifted || !p.IsShifted)
 	})
 }
 
@@ -249,26 +260,29 @@ func (a *Analysis) openWrites(r *comparedRun) (recent, older []int64) {
 	return recent, older
 }
 
-// doubt says why the difference of r cannot be a finding, or returns "". open is the number of open
+// doubt says why the difference of r cannot be a finding, if it cannot. open is the number of open
 // writes since the previous checkpoint.
-func (a *Analysis) doubt(r *comparedRun, open int) string {
+func (a *Analysis) doubt(r *comparedRun, open int) Gap {
 	at := a.Steps[r.reach]
 	if r.Replies[at.Op].IsForeign {
-		return at.Name + " had an ID that no write had returned"
+		return Gap{ForeignID, at.Name}
+	}
+	if at.Diverged != "" {
+		return Gap{Diverged, at.Diverged}
 	}
 	if open > maxOpen {
-		return "too many writes had no known outcome"
+		return Gap{Reason: TooManyOpen}
 	}
 	for i, s := range a.Steps[:r.reach+1] {
 		switch {
 		case !s.Overlaps && s.LandsBy == 0, !a.mayBeMisplaced(r, i):
 		case s.Overlaps:
-			return "writes overlapped"
+			return Gap{Reason: Overlapped}
 		default:
-			return "a write without a known outcome may have taken effect late"
+			return Gap{Reason: LateWrite}
 		}
 	}
-	return ""
+	return Gap{}
 }
 
 // mayBeMisplaced reports whether another place of step i may explain the difference of r. The step
@@ -288,65 +302,4 @@ func (a *Analysis) mayBeMisplaced(r *comparedRun, i int) bool {
 		isOvertaken = isOvertaken || later.isWrite()
 	}
 	return isOvertaken
-}
-
-// Result is what the runs of an [Analysis] prove.
-type Result struct {
-	// Runs is their number, and Same has the steps whose responses were compared and agreed. Rest says
-	// why the later steps were not compared, or is "".
-	Runs int
-	Same []*Step
-	Rest string
-	// Masked has the fields that were left out, and Unrepeatable the reads that were left out whole.
-	Masked, Unrepeatable []string
-	// Wrong is the step whose response differs from Want in all reference runs, or nil.
-	Wrong *Step
-	Want  api.Response
-	api.Unlike
-	// Declined has the writes that a follower refused in the history and in a reference run, although
-	// the leader accepted them.
-	Declined []*Step
-	// Rules has, by request, all that was left out of its responses.
-	Rules map[string]api.Rules
-}
-
-// Result returns the result of the runs so far. There must be some.
-func (a *Analysis) Result() Result {
-	best := a.best()
-	res := Result{Runs: len(a.runs), Rest: cmp.Or(best.Why, a.Cut), Rules: map[string]api.Rules{},
-		Masked: collect.SortedKeys(best.volatile)}
-	for i := range min(best.reach, a.limit) {
-		s := &a.Steps[i]
-		reply, masks := best.Replies[s.Op], a.Masks[maskKey(s)]
-		switch {
-		case reply == nil, s.Kind == Open, s.Kind == Lookup:
-			continue
-		case slices.Contains(masks, api.StatusField), s.Kind == Read && slices.Contains(masks, "."):
-			res.Unrepeatable = collect.AppendUnique(res.Unrepeatable, s.Name)
-			continue
-		case reply.WasDeclined:
-			res.Declined = append(res.Declined, s)
-		}
-		res.Same = append(res.Same, s)
-		res.Rules[s.Name] = a.runs[0].Rules[s.Name].With(api.Rules{Ignore: masks})
-		for _, mask := range masks {
-			res.Masked = collect.AppendUnique(res.Masked, string(mask))
-		}
-	}
-	plans, doubt := a.untried()
-	switch last := a.runs[len(a.runs)-1]; {
-	case a.limit < len(a.Steps) && best.reach >= a.limit:
-		res.Rest = "the reference runs differ in the outcome of " + a.Steps[a.limit].Name
-	case !best.differs():
-	case doubt != "":
-		res.Rest = doubt
-	case len(plans) > 0:
-		res.Rest = cmp.Or(last.Why, fmt.Sprintf("%s could neither explain nor confirm a difference in %s",
-			phrase.Count(len(a.runs), "reference run"), a.Steps[best.reach].Name))
-	default:
-		s := &a.Steps[best.reach]
-		res.Wrong, res.Want, res.Unlike = s, best.Replies[s.Op].result(s).Response, best.unlike
-		res.Rules[s.Name] = a.runs[0].Rules[s.Name].With(api.Rules{Ignore: a.Masks[maskKey(s)]})
-	}
-	return res
 }

@@ -20,12 +20,15 @@ import (
 // original makes the history that reference runs repeat.
 type original struct {
 	Script
-	store *listStore
-	gen   *api.Generator
-	began time.Time
+	store       *listStore
+	gen         *api.Generator
+	began       time.Time
+	cannotShift bool // the clocks of reference runs
 }
 
 func newOriginal(t traits, rng *rand.Rand) *original {
+	// Midnight comes during the history, or during its reference runs.
+	time.Sleep(24*time.Hour - time.Duration(rng.Int64N(int64(15*time.Second))))
 	return &original{Script: Script{Started: time.Now()}, store: newListStore(t, rng),
 		gen: api.NewGenerator(listAPI, rng), began: time.Now()}
 }
@@ -94,8 +97,14 @@ func (o *original) analyze(t *testing.T, prepare func(*listStore)) Result {
 		for range plan.Changes {
 			s.changeLeader()
 		}
+		if plan.IsShifted {
+			s.skew = clockShift(o.Script)
+		}
 		prepare(s)
-		run := Execute(t.Context(), o.Script, plan, listAPI, s)
+		run := Failed(o.Script, plan, errors.ErrUnsupported)
+		if !plan.IsShifted || !o.cannotShift {
+			run = Execute(t.Context(), o.Script, plan, listAPI, s)
+		}
 		a.Add(run)
 		err := run.Record(func(f string, value any) error {
 			raw, err := json.Marshal(value)
@@ -128,7 +137,7 @@ func forSeeds(t *testing.T, n uint64, test func(t *testing.T, seed uint64, rng *
 
 func TestACorrectStoreIsNotBlamed(t *testing.T) {
 	seeds := testenv.SampleSize(50, 450)
-	whole := 0
+	whole, undecided := 0, 0
 	forSeeds(t, uint64(seeds), func(t *testing.T, seed uint64, rng *rand.Rand) {
 		o := newOriginal(randomTraits(rng), rng)
 		for range 4 {
@@ -142,14 +151,19 @@ func TestACorrectStoreIsNotBlamed(t *testing.T) {
 		}
 		res := o.analyze(t, unchanged)
 		if res.Wrong != nil {
-			t.Errorf("seed %d, %+v: %s is blamed for %+v", seed, o.store.traits, res.Wrong, res.Unlike)
+			t.Errorf("seed %d, %+v: %s is blamed for %+v", seed, o.store.traits, res.Wrong[0].Name,
+				res.Wrong[0].Unlike)
 		}
-		if res.Rest == "" {
+		if res.Rest.Reason == "" {
 			whole++
 		}
+		if res.Undecided != "" {
+			undecided++
+		}
 	})
-	if whole < seeds/2 {
-		t.Errorf("only %d of %d histories were compared to their end", whole, seeds)
+	if whole < seeds/2 || undecided > seeds/10 {
+		t.Errorf("of %d histories, %d were compared to their end, and %d are undecided", seeds, whole,
+			undecided)
 	}
 }
 
@@ -203,25 +217,103 @@ func TestBugsOnWhichAllReplicasAgreeAreFound(t *testing.T) {
 			before := int64(len(o.Steps))
 			bug(o)
 			o.checkpoint()
-			if res := o.analyze(t, unchanged); res.Wrong == nil || res.Wrong.Op <= before {
+			if res := o.analyze(t, unchanged); res.Wrong == nil || res.Wrong[0].Op <= before {
 				t.Errorf("%s, seed %d, %+v: got %v, since %q", name, seed, o.store.traits, res.Wrong, res.Rest)
 			}
 		})
 	}
 }
 
-func TestTimesAndIDsNeedNoSecondRun(t *testing.T) {
+func TestIDsNeedNoSecondRun(t *testing.T) {
 	forSeeds(t, 20, func(t *testing.T, seed uint64, rng *rand.Rand) {
-		o := newOriginal(traits{ids: "random", showsTime: true, keysByID: seed%2 == 0}, rng)
-		o.write(30)
-		o.loseResponse(false)
+		o := newOriginal(traits{ids: []string{"random", "gaps"}[seed/10], keysByID: seed%2 == 0}, rng)
+		o.write(15)
+		o.store.changeLeader()
+		o.write(15)
 		o.checkpoint()
-		time.Sleep(time.Minute)
 		res := o.analyze(t, unchanged)
-		if res.Wrong != nil || res.Runs > 1 || !slices.Contains(res.Masked, "added") {
-			t.Errorf("seed %d: got %d runs, masks %v, and %v", seed, res.Runs, res.Masked, res.Wrong)
+		if res.Wrong != nil || res.Runs > 1 || res.Rest.Reason != "" {
+			t.Errorf("seed %d: got %d runs, the rest %q, and %v", seed, res.Runs, res.Rest, res.Wrong)
 		}
 	})
+}
+
+// addOnly adds n items.
+func (o *original) addOnly(n int) {
+	for range n {
+		r, _ := o.gen.Fill(&listAPI.Writes[0])
+		o.record(o.store.do(r, true, false), false)
+	}
+}
+
+func wrongFields(res Result) (all []string) {
+	for _, w := range res.Wrong {
+		all = append(all, w.Name+": "+strings.Join(w.Fields, " "))
+	}
+	return all
+}
+
+func TestTheComparisonGoesOnAfterADifference(t *testing.T) {
+	forSeeds(t, 20, func(t *testing.T, seed uint64, rng *rand.Rand) {
+		o := newOriginal(repeatable(rng), rng)
+		o.addOnly(1 + rng.IntN(5))
+		r, _ := o.gen.Fill(&listAPI.Writes[3])
+		wrong := o.store.do(r, true, false)
+		wrong.Status = 202
+		o.record(wrong, false)
+		o.checkpoint()
+		o.addOnly(1 + rng.IntN(5))
+		o.store.items = o.store.items[:len(o.store.items)-1]
+		o.checkpoint()
+		got := wrongFields(o.analyze(t, unchanged))
+		isList := func(found string) bool { return strings.HasPrefix(found, "list: items") }
+		if len(got) < 2 || got[0] != "register: (status)" || !slices.ContainsFunc(got, isList) {
+			t.Errorf("seed %d, %+v: got %q, want register and then list", seed, o.store.traits, got)
+		}
+	})
+}
+
+func TestAShiftedIDDoesNotHideACountThatEqualsIt(t *testing.T) {
+	forSeeds(t, 20, func(t *testing.T, seed uint64, rng *rand.Rand) {
+		o := newOriginal(traits{ids: "number", showsCount: true, showsNoise: seed%2 == 0}, rng)
+		o.addOnly(1 + rng.IntN(30))
+		r, _ := o.gen.Fill(&listAPI.Writes[0])
+		o.store.do(r, true, false)
+		o.record(o.store.do(r, true, false), false)
+		if got := wrongFields(o.analyze(t, unchanged)); !slices.Equal(got, []string{"add: count"}) {
+			t.Errorf("seed %d: got %q, want only the count", seed, got)
+		}
+	})
+}
+
+func TestAMaskCoversOneRequest(t *testing.T) {
+	value, rare := api.Place{Path: "value"}, api.Place{Path: "took_ms"}
+	v := newVariation()
+	v.isWrite["nonce"], v.isWrite["add"] = true, true
+	v.counts["nonce"] = map[api.Place]count{value: {varied: 1}, rare: {same: 18, varied: 2}}
+	v.counts["add"] = map[api.Place]count{value: {same: 1}, rare: {same: 3}}
+	v.counts["often"] = map[api.Place]count{rare: {same: 100}}
+	want := map[string]api.Masks{"nonce": {value: api.Varies, rare: api.Varies},
+		"add": {rare: api.VariesElsewhere}}
+	if diff := cmp.Diff(v.masks(), want); diff != "" {
+		t.Errorf("(-got +want):\n%s", diff)
+	}
+}
+
+func TestWithoutShiftedClocksADifferenceIsUndecided(t *testing.T) {
+	for _, hasBug := range []bool{false, true} {
+		forSeeds(t, 5, func(t *testing.T, seed uint64, rng *rand.Rand) {
+			o := newOriginal(traits{ids: "random", showsNoise: true}, rng)
+			o.cannotShift = true
+			if o.addOnly(3); hasBug {
+				o.store.items = nil
+			}
+			o.checkpoint()
+			if res := o.analyze(t, unchanged); res.Wrong != nil || (res.Undecided != "") != hasBug {
+				t.Errorf("seed %d, bug %v: got %v, undecided %q", seed, hasBug, res.Wrong, res.Undecided)
+			}
+		})
+	}
 }
 
 func TestAFollowersRefusalCountsOnlyIfItRepeats(t *testing.T) {
@@ -233,7 +325,7 @@ func TestAFollowersRefusalCountsOnlyIfItRepeats(t *testing.T) {
 			o.Steps[0].Declined = &Step{Node: "n2"}
 			o.checkpoint()
 			res := o.analyze(t, func(s *listStore) { s.followersRefuse = repeats })
-			if res.Wrong != nil || (len(res.Declined) == 1) != repeats || res.Rest != "" {
+			if res.Wrong != nil || (len(res.Declined) == 1) != repeats || res.Rest.Reason != "" {
 				t.Errorf("repeats = %v: got %+v", repeats, res)
 			}
 		})
@@ -249,8 +341,8 @@ func TestAReferenceThatFailsProvesNothing(t *testing.T) {
 			a.Add(Failed(o.Script, plan, errors.New("n1 did not start")))
 		}
 		res := a.Result()
-		if res.Runs != maxFailures || res.Same != nil || res.Wrong != nil ||
-			!strings.Contains(res.Rest, "n1 did not start") {
+		if res.Runs != maxFailures || res.Wrong != nil || res.Rest != (Gap{RunFailed, "n1 did not start"}) ||
+			slices.ContainsFunc(res.Cells, func(c Cell) bool { return c.NotCompared != RunFailed }) {
 			t.Errorf("got %+v", res)
 		}
 	})

@@ -1,6 +1,7 @@
 package reference
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
 	"github.com/raftcheck/raftcheck/harness/timing"
+	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
@@ -33,7 +35,56 @@ type Cluster struct {
 // retryPause is the time between two requests to a cluster that does not serve yet.
 const retryPause = 20 * time.Millisecond
 
-// Execute prepares the cluster as a plan says, and makes the run.
+// BeforeSetup prepares a cluster that has just started as a plan says.
+func (c *Cluster) BeforeSetup(ctx context.Context, s Script, p Plan) error {
+	if p.IsShifted {
+		if err := c.skewClocks(ctx, &wire.Skew{Offset: clockShift(s)}); err != nil {
+			return fmt.Errorf("shift the clocks: %w", err)
+		}
+	}
+	if p.Changes > 0 && c.System.API.InitSteps > 0 {
+		c.electBeforeSetup(sut.BeforeSetup(ctx), s.Booted)
+	}
+	return nil
+}
+
+// clockShift returns the offset of [Plan.IsShifted]. A small one masks little, and keeps
+// certificates valid.
+func clockShift(s Script) time.Duration {
+	const margin = time.Minute // for a slower boot
+	return -time.Since(s.Started) - margin
+}
+
+func (c *Cluster) skewClocks(ctx context.Context, wall *wire.Skew) error {
+	for _, n := range c.Nodes() {
+		host, canSkew := c.Host(n.ID).(cluster.ClockSkewer)
+		if !canSkew {
+			return errors.ErrUnsupported
+		}
+		if err := host.SkewClocks(ctx, wall, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// electBeforeSetup changes the leader, so that what the setup creates has other positions in the
+// log. It gives up where only the setup forms the cluster. booted is [Script.Booted].
+func (c *Cluster) electBeforeSetup(ctx context.Context, booted time.Duration) {
+	const elections = 5
+	ctx, cancel := context.WithTimeout(ctx,
+		booted+elections*cmp.Or(c.System.ElectionTimeout, time.Second))
+	defer cancel()
+	for c.leader == "" && ctx.Err() == nil {
+		wait.Sleep(ctx, retryPause)
+		c.leader = c.findLeader(ctx, "")
+	}
+	if c.leader != "" && len(c.others()) >= 2 {
+		_ = c.changeLeader(ctx, "") // the boot that follows notices a cluster that does not work
+	}
+}
+
+// Execute changes the leader of the cluster that has booted as a plan says, and makes the run.
 func (c *Cluster) Execute(ctx context.Context, s Script, p Plan) *Run {
 	c.leader = c.findLeader(ctx, "")
 	canChange := c.leader != "" && len(c.others()) >= 2
@@ -102,7 +153,7 @@ func (c *Cluster) changeLeader(ctx context.Context, avoid string) error {
 			return err
 		}
 		awaitSuccessor(old)
-		err = c.Host(old).Signal(ctx, cluster.Cont)
+		err = c.Host(old).Signal(context.WithoutCancel(ctx), cluster.Cont)
 	}
 	awaitSuccessor("")
 	return errors.Join(err, ctx.Err())

@@ -45,7 +45,7 @@ type execution struct {
 }
 
 // errFailed wraps the errors after which another attempt may get further.
-var errFailed = errors.New("the reference run failed")
+var errFailed = errors.New(string(RunFailed))
 
 // Failed returns a run that could not begin.
 func Failed(s Script, p Plan, err error) *Run {
@@ -55,14 +55,18 @@ func Failed(s Script, p Plan, err error) *Run {
 
 // Execute makes a reference run. d describes the requests of the script.
 func Execute(ctx context.Context, s Script, p Plan, d *api.Description, store Store) *Run {
-	e := &execution{script: s, description: d, store: store, likeness: api.NewLikeness(s.Started),
+	e := &execution{script: s, description: d, store: store, likeness: api.NewLikeness(),
 		Run:      &Run{Plan: p, Replies: map[int64]*Reply{}, Rules: map[string]api.Rules{}},
 		captured: map[string][]json.RawMessage{}, wasDeclined: map[string]bool{}}
 	began, next, isFutile := time.Now(), 0, false
 	for next < p.Steps && !isFutile {
 		step := &s.Steps[next]
 		if p.IsPaced {
-			due := time.Duration(float64(step.Time-s.Steps[0].Time) * stretch)
+			at := step.Time
+			if step.Kind == Read { // the history has the responses from the end of the checkpoint
+				at = max(at, step.Ended)
+			}
+			due := time.Duration(float64(at-s.Steps[0].Time) * stretch)
 			wait.Sleep(ctx, due-time.Since(began))
 		}
 		n, err := e.carryOut(ctx, s.Steps[next:])
@@ -163,7 +167,7 @@ func (e *execution) send(ctx context.Context, s *Step) (differs bool, _ error) {
 	case (isForeign || !ok) && (!s.isWrite() || s.Refused):
 		return false, nil
 	case !ok:
-		return false, fmt.Errorf("%s had an ID that no write had returned", s.Name)
+		return false, errors.New(Gap{ForeignID, s.Name}.String())
 	}
 	op := r.CheckpointOp()
 	if s.isWrite() {
@@ -193,7 +197,7 @@ func (e *execution) send(ctx context.Context, s *Step) (differs bool, _ error) {
 			return false, fmt.Errorf("%w: %s got %s", errFailed, s.Name, phrase.FirstLine(reply.Error))
 		}
 	}
-	differs = e.Masks.compare(e.likeness, s, s.Result, reply.result(s), true).Fields != nil
+	differs = e.known.isNew(s, e.known.compare(e.likeness, s, reply.result(s)))
 	if len(s.Body) > 0 && bytes.Equal(reply.Body, s.Body) {
 		reply.Body, reply.IsSame = nil, true
 	}

@@ -19,10 +19,28 @@ import (
 
 // Script is the part of a history that a reference run repeats.
 type Script struct {
+	// Started is when the cluster of the history started, and Booted how long it took to serve.
 	Started time.Time
+	Booted  time.Duration
 	Steps   []Step
-	// Cut says why the later requests of the history are no steps, or is "".
-	Cut string
+	// Cut says why the later requests of the history are no steps, if there are any.
+	Cut Gap
+	// ChangesByItself says that the state is known to change without writes, as when objects expire.
+	ChangesByItself bool
+}
+
+// Gap says why something was not compared. Detail names a request, a fault or an error, or is "".
+type Gap struct {
+	Reason api.Reason
+	Detail string
+}
+
+// String completes the sentence "... since".
+func (g Gap) String() string {
+	if g.Detail == "" {
+		return string(g.Reason)
+	}
+	return fmt.Sprintf("%s (%s)", g.Reason, g.Detail)
 }
 
 // Kind says what a [Step] is.
@@ -47,7 +65,7 @@ type Step struct {
 	Op   int64
 	Node string
 	Time time.Duration
-	// Ended is when the response or the error of a write came.
+	// Ended is when the response or the error of a write came, or when the checkpoint ended.
 	Ended time.Duration
 	// ViaFollower says that Node did not lead, and MetFault that a fault was active or just over.
 	ViaFollower, MetFault bool
@@ -56,6 +74,8 @@ type Step struct {
 	// LandsBy is set if an [Open] write was held up. It may take effect until then, even after later
 	// writes.
 	LandsBy time.Duration
+	// Diverged names a read in which nodes have differed, if this step may depend on their states.
+	Diverged string
 	// Declined is set if a follower had just refused the write, which the leader then accepted.
 	Declined *Step
 }
@@ -64,10 +84,14 @@ func (s *Step) isWrite() bool { return s.Kind == Write || s.Kind == Open }
 
 // Plan says how to make a reference run.
 type Plan struct {
-	// Changes is how often the leader changes before the first request. That shifts terms and indexes,
-	// and can lose nothing. NotLeader must not lead afterwards.
+	// Changes is how often the leader changes before the first request, and if it is not 0, the leader
+	// also changes before the setup. That shifts terms and indexes, and can lose nothing. NotLeader
+	// must not lead afterwards.
 	Changes   int    `json:"leader_changes,omitempty"`
 	NotLeader string `json:"-"`
+	// IsShifted sets the clocks of the nodes back to before the history began. A field that shows the
+	// time in any form, and has changed since the history, then differs from that of the other runs.
+	IsShifted bool `json:"shifted_clocks,omitempty"`
 	// IsPaced makes the run take as long as the history did, so that the same objects expire.
 	IsPaced bool `json:"paced,omitempty"`
 	// Steps is the number of steps to carry out. A difference within the first Needed ends the run.
@@ -75,8 +99,8 @@ type Plan struct {
 	Needed int `json:"-"`
 	// Sends says, by [Step.Op], whether to send an [Open] write. The run decides about the others.
 	Sends map[int64]bool `json:"-"`
-	// Masks has the fields that are known to differ by chance; see [Analysis.Masks].
-	Masks Masks `json:"-"`
+	// known has the differences that need no explanation.
+	known known
 }
 
 // The functions of the observations that record reference runs. Each [Run] follows its replies.
@@ -157,51 +181,3 @@ func RunsOf(h *history.History) (all []*Run, err error) {
 	}
 	return all, nil
 }
-
-// Masks has the fields that differ between reference runs: those of each read by its name, and
-// those of all writes, which are too rare to show their noise one by one.
-type Masks map[string][]api.Path
-
-// allWrites is the key of the writes in [Masks]. No request has that name.
-const allWrites = "(writes)"
-
-func maskKey(s *Step) string {
-	if s.Kind == Read {
-		return s.Name
-	}
-	return allWrites
-}
-
-// compare pairs the IDs of two results of a step, and returns how their responses differ. a is from
-// the history if isOriginal is set.
-func (m Masks) compare(l *api.Likeness, s *Step, a, b api.Result, isOriginal bool) api.Unlike {
-	switch {
-	case s.Kind == Lookup: // a list may have any order, so only equal IDs belong together
-		for pool, ids := range a.Captured {
-			common := slices.DeleteFunc(slices.Clone(ids), func(id json.RawMessage) bool {
-				return !slices.ContainsFunc(b.Captured[pool], func(o json.RawMessage) bool {
-					return slices.Equal(o, id)
-				})
-			})
-			both := api.Result{Captured: map[string][]json.RawMessage{pool: common}}
-			l.Pair(both, both)
-		}
-		return api.Unlike{}
-	case s.Kind == Open && isOriginal:
-		l.Pair(a, b)
-		return api.Unlike{}
-	}
-	isConsistent := s.Kind == Read || l.Pair(a, b)
-	viaFollower := isOriginal && s.ViaFollower
-	if viaFollower && a.Refused && b.Refused { // a follower that is behind may have another reason
-		return api.Unlike{}
-	}
-	found := l.Compare(a.Response, b.Response, m[maskKey(s)], viaFollower)
-	if !isConsistent && found.Fields == nil {
-		return api.Unlike{Fields: []string{IDField}, A: string(a.Body), B: string(b.Body)}
-	}
-	return found
-}
-
-// IDField is the difference of two responses of which only one has a new ID.
-const IDField = "(ID)"

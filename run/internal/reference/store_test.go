@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -15,9 +16,11 @@ import (
 
 // traits are the ways in which a correct store may differ from another of its kind.
 type traits struct {
-	ids        string // "counter", "gaps", "index" or "random"
+	ids        string // "counter", "number", "gaps", "numbers with gaps", "index" or "random"
 	showsTerm  bool
-	showsTime  bool
+	timeFormat string // of the time at which an item was added, or ""
+	showsIndex bool   // the position in the log at which an item was added
+	showsCount bool   // a new item comes with the number of all items
 	showsNoise bool
 	keysByID   bool // the list is an object
 	expires    bool
@@ -27,8 +30,12 @@ type traits struct {
 
 func randomTraits(rng *rand.Rand) traits {
 	oneIn := func(n int) bool { return rng.IntN(n) == 0 }
-	return traits{[]string{"counter", "gaps", "index", "random"}[rng.IntN(4)], oneIn(2), oneIn(2),
-		oneIn(2), oneIn(2), oneIn(6), oneIn(6), oneIn(2)}
+	ids := []string{"counter", "number", "gaps", "numbers with gaps", "index", "random"}
+	formats := []string{"", time.RFC3339Nano, "2006-01-02T15:04", "Jan 2, 3 PM", "Monday"}
+	return traits{ids: ids[rng.IntN(len(ids))],
+		timeFormat: formats[rng.IntN(len(formats))], showsTerm: oneIn(2), showsIndex: oneIn(2),
+		showsCount: oneIn(2), showsNoise: oneIn(2), keysByID: oneIn(2), expires: oneIn(6),
+		popsAny: oneIn(6), tagsProxy: oneIn(2)}
 }
 
 // listStore keeps a list of items, and a set of names that no read shows.
@@ -39,11 +46,13 @@ type listStore struct {
 	items                []item
 	names                map[string]bool
 	followersRefuse      bool
+	skew                 time.Duration // of its clock
 }
 
 type item struct {
 	id, title string
 	added     time.Time
+	index     int
 }
 
 const lifetime = 3 * time.Second
@@ -66,7 +75,7 @@ func newListStore(t traits, rng *rand.Rand) *listStore {
 // changeLeader does what an election does.
 func (s *listStore) changeLeader() {
 	s.term, s.index = s.term+1, s.index+1
-	if s.ids == "gaps" && s.counter > 0 {
+	if strings.HasSuffix(s.ids, "gaps") && s.counter > 0 {
 		s.counter += 30
 	}
 }
@@ -74,6 +83,8 @@ func (s *listStore) changeLeader() {
 func (s *listStore) newID() string {
 	s.counter++
 	switch s.ids {
+	case "number", "numbers with gaps":
+		return fmt.Sprint(s.counter)
 	case "index":
 		return fmt.Sprint(s.index)
 	case "random":
@@ -84,8 +95,11 @@ func (s *listStore) newID() string {
 
 func (s *listStore) show(it item) map[string]any {
 	shown := map[string]any{"id": json.RawMessage(it.id), "title": it.title}
-	if s.showsTime {
-		shown["added"] = it.added.UTC().Truncate(time.Minute)
+	if s.timeFormat != "" {
+		shown["added"] = it.added.Add(s.skew).UTC().Format(s.timeFormat)
+	}
+	if s.showsIndex {
+		shown["position"] = it.index
 	}
 	return shown
 }
@@ -96,9 +110,12 @@ func (s *listStore) apply(r api.Request) (status int, body map[string]any, newID
 	i := slices.IndexFunc(s.items, func(it item) bool { return it.id == string(r.Args["id"]) })
 	switch r.Name {
 	case "add":
-		it := item{s.newID(), "item " + string(r.Args[api.UniquePool]) + "th", time.Now()}
-		s.items = append(s.items, it)
-		return 201, s.show(it), it.id
+		it := item{s.newID(), "item " + string(r.Args[api.UniquePool]) + "th", time.Now(), s.index}
+		s.items, body = append(s.items, it), s.show(it)
+		if s.showsCount {
+			body["count"] = len(s.items)
+		}
+		return 201, body, it.id
 	case "register":
 		name := string(r.Args["name"])
 		defer func() { s.names[name] = true }()
