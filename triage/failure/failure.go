@@ -1,10 +1,12 @@
 package failure
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
@@ -117,13 +119,29 @@ func causesOf(all []Problem, p *Problem) (chain []*Problem) {
 // their root, which may be the problem's own. A known issue does not explain a problem that is not
 // known. all must be sorted by [SortProblems].
 func ExplainedBy(all []Problem, i int) cause.ID {
-	root := &all[i]
+	root := firstUnlike(all, &all[i])
 	for _, p := range causesOf(all, root) {
 		if p.Known == "" || all[i].Known != "" {
 			root = p
 		}
 	}
 	return root.Failure()
+}
+
+// firstUnlike returns p, unless it is a difference from a calm cluster. Once the states of the two
+// differ, many requests do, so it then returns the first such difference that is not known. This is
+// no link: a known issue of one request covers no other.
+func firstUnlike(all []Problem, p *Problem) *Problem {
+	isUnlike := func(o *Problem) bool { return o.Class == string(class.UnlikeReference) && o.Known == "" }
+	first := p
+	for i := range all {
+		o := &all[i]
+		isEarlier := cmp.Or(cmp.Compare(o.Time, first.Time), cmp.Compare(o.Message, first.Message)) < 0
+		if isUnlike(p) && isUnlike(o) && isEarlier {
+			first = o
+		}
+	}
+	return first
 }
 
 // Causes returns a problem for each independent failure of a run. all must be sorted by

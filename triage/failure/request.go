@@ -49,18 +49,48 @@ func (t *Target) ownChecker() string {
 	return ""
 }
 
-// checkedIn is [Target.ComparisonIn] for a failure with its own checker. The responses of one node
-// are evidence for that.
-func (t *Target) checkedIn(r Run) *Comparison {
+// scopeIn returns what the failure's own checker has checked of its request.
+func (t *Target) scopeIn(r Run) (_ api.Scope, isChecked bool) {
 	var checked api.Checked
 	if result := r.resultOf(t.ownChecker()); result != nil {
 		_ = json.Unmarshal(result.Details, &checked) // it has none if it has checked nothing
 	}
 	scope, isChecked := checked[class.Class(t.Name.Kind)][t.Name.Message]
+	return scope, isChecked
+}
+
+// checkedIn is [Target.ComparisonIn] for a failure with its own checker. The responses of one node
+// are evidence for that.
+func (t *Target) checkedIn(r Run) *Comparison {
+	scope, isChecked := t.scopeIn(r)
 	if !isChecked {
 		return nil
 	}
 	return &Comparison{Nodes: 1, Rules: scope.Rules, Promise: scope.Promise, Fields: t.fieldsIn(r)}
+}
+
+// tally returns the evidence of a run for each of the store's own requests.
+func (r *Run) tally() (tally api.Tally) {
+	if result := r.resultOf(api.RequestsWork); result != nil {
+		tally, _ = api.ParseTally(result.Details)
+	}
+	return tally
+}
+
+// whyGap says why a run has not compared all responses that may have shown the failure, or returns
+// "". Responses that agreed before a fault, or before a write, say nothing of those after it.
+func (t *Target) whyGap(r Run) string {
+	name, differs := t.request()
+	scope, _ := t.scopeIn(r)
+	for _, read := range r.tally().Reads {
+		if read.Name == name && differs && t.ownChecker() == "" {
+			scope.Gap = read.Gap
+		}
+	}
+	if scope.Gap == "" {
+		return ""
+	}
+	return fmt.Sprintf("some responses to %s were not compared, since %s", name, scope.Gap)
 }
 
 // fieldsIn returns the fields in which r shows the failure.
@@ -79,10 +109,7 @@ func (t *Target) ComparisonIn(r Run) (c *Comparison) {
 		return t.checkedIn(r)
 	}
 	name, _ := t.request()
-	var tally api.Tally
-	if result := r.resultOf(api.RequestsWork); result != nil {
-		tally, _ = api.ParseTally(result.Details)
-	}
+	tally := r.tally()
 	for _, w := range tally.Writes {
 		if w.Name == name {
 			return &Comparison{Refused: w.Accepted == 0}
@@ -173,17 +200,43 @@ func (t *Target) whyComparedLess(r Run) string {
 	case then.Across && !now.Across:
 		return "the read " + name + " was not compared across a fault, as it was when the failure showed"
 	}
-	return cmp.Or(then.whyHidden(name, "ignore", then.Ignore, now.Ignore),
-		then.whyHidden(name, "unordered", then.Unordered, now.Unordered))
+	mayHide := func(path api.Path) bool {
+		return len(then.Fields) == 0 || slices.ContainsFunc(then.Fields, path.Overlaps)
+	}
+	if t.ownChecker() == api.SameAsReference {
+		scope, _ := t.scopeIn(r)
+		return then.whyMasked(name, scope.Fields, now.Ignore)
+	}
+	return cmp.Or(whyHidden(name, "ignore", then.Ignore, now.Ignore, mayHide),
+		whyHidden(name, "unordered", then.Unordered, now.Unordered, mayHide))
 }
 
 // whyHidden names a path that was added under a key and may hide the difference, or returns "".
-func (c *Comparison) whyHidden(request, key string, then, now []api.Path) string {
+func whyHidden(request, key string, then, now []api.Path, mayHide func(api.Path) bool) string {
 	for _, path := range now {
-		mayHide := len(c.Fields) == 0 || slices.ContainsFunc(c.Fields, path.Overlaps)
-		if mayHide && !slices.Contains(then, path) {
+		if mayHide(path) && !slices.Contains(then, path) {
 			return fmt.Sprintf("the request %s now has %q under %s, which may hide the failure", request,
 				path, key)
+		}
+	}
+	return ""
+}
+
+// whyMasked is [whyHidden] for reference runs, which have compared some fields and left out others.
+// A field that they have not compared may have moved, so any new rule or mask may hide it.
+func (c *Comparison) whyMasked(request string, compared []string, leftOut []api.Path) string {
+	isMissing := func(field string) bool {
+		return !slices.ContainsFunc(compared, func(other string) bool {
+			return api.Path(field).MatchesField(other) || api.Path(other).MatchesField(field)
+		})
+	}
+	if len(c.Fields) > 0 && !slices.ContainsFunc(c.Fields, isMissing) {
+		return ""
+	}
+	for _, path := range leftOut {
+		if !slices.Contains(c.Ignore, path) {
+			return fmt.Sprintf("%q of the request %s was not compared with a calm cluster, which may "+
+				"hide the failure", path, request)
 		}
 	}
 	return ""

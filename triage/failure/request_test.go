@@ -2,8 +2,10 @@ package failure
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
@@ -105,19 +107,57 @@ func TestAPassNeedsTheReferenceOrThePromiseAsBefore(t *testing.T) {
 			result.Findings = []check.Finding{{Class: string(of), Request: "add", Fields: []string{"n"}}}
 			return NewRun(validity, []check.Result{result}, nil, "")
 		}
-		scope := api.Scope{Promise: ".n > 0"}
+		scope := api.Scope{Promise: ".n > 0", Fields: []string{"n"}}
+		cut := api.Scope{Promise: scope.Promise, Fields: scope.Fields, Gap: "writes overlapped"}
 		masked := api.Scope{Promise: scope.Promise, Rules: api.Rules{Ignore: []api.Path{"n"}}}
 		target := TargetOf(runWith(check.Invalid, "add", scope), cause.NewID(string(of), "add"))
 		for why, r := range map[string]Run{
-			"":                    runWith(check.Valid, "add", scope),
-			"checked no response": runWith(check.Valid, "list", scope),
-			"may hide":            runWith(check.Valid, "add", masked),
-			`is now ".n > -1"`:    runWith(check.Valid, "add", api.Scope{Promise: ".n > -1"}),
+			"":                        runWith(check.Valid, "add", scope),
+			"checked no response":     runWith(check.Valid, "list", scope),
+			"since writes overlapped": runWith(check.Valid, "add", cut),
+			"may hide":                runWith(check.Valid, "add", masked),
+			`is now ".n > -1"`:        runWith(check.Valid, "add", api.Scope{Promise: ".n > -1"}),
 		} {
 			got, reason := target.Observe(r)
 			if (got == Passed) != (why == "") || !strings.Contains(reason, why) {
 				t.Errorf("%s: got %s (%s), want the reason %q", checker, got, reason, why)
 			}
 		}
+	}
+}
+
+func TestAMaskKeepsARunFromPassingUnlessTheFailingFieldWasCompared(t *testing.T) {
+	then := &Comparison{Fields: []string{"items.*.n"}, Rules: api.Rules{Ignore: []api.Path{"old"}}}
+	for _, c := range []struct {
+		why      string
+		compared []string
+		leftOut  []api.Path
+		passes   bool
+	}{
+		{"another field has a new mask", []string{"items.*.n"}, []api.Path{"items.*.time"}, true},
+		{"the field has moved into a masked one", []string{"items"}, []api.Path{"summary"}, false},
+		{"the body has grown too large", []string{api.StatusField}, []api.Path{"."}, false},
+		{"only the bug shows the field", []string{"items"}, []api.Path{"old"}, true},
+	} {
+		if got := then.whyMasked("list", c.compared, c.leftOut); (got == "") != c.passes {
+			t.Errorf("%s: got the reason %q, want a pass: %v", c.why, got, c.passes)
+		}
+	}
+}
+
+func TestOnlyTheFirstUnknownDifferenceFromACalmClusterIsIndependent(t *testing.T) {
+	unlike := func(request string, at time.Duration) check.Finding {
+		return check.Finding{Class: string(class.UnlikeReference), Request: request, Time: at}
+	}
+	r := NewRun(check.Invalid, []check.Result{{Checker: api.SameAsReference, Validity: check.Invalid,
+		Findings: []check.Finding{unlike("c", 1), unlike("b", 2), unlike("a", 3)}}}, nil, "")
+	for _, want := range []string{"c", "b", "a"} {
+		unknown := slices.DeleteFunc(Causes(SortProblems(r.Problems)),
+			func(p Problem) bool { return p.Known != "" })
+		if len(unknown) != 1 || unknown[0].Message != want {
+			t.Fatalf("got the new failures %+v, want only that of %s", unknown, want)
+		}
+		i := slices.IndexFunc(r.Problems, func(p Problem) bool { return p.Message == want })
+		r.Problems[i].Known = "#1"
 	}
 }

@@ -165,8 +165,8 @@ const (
 
 // Observe returns what a run says about the failure, and the reason if that is [Inconclusive]. A
 // run passes only if it could have shown the failure: it ran to its end, the faults that the
-// failure may need took effect, and the checkers that found the failure were at least as strict and
-// found nothing that may hide it.
+// failure may need took effect, and the checkers that found the failure were at least as strict,
+// compared all that may have shown it, and found nothing that may hide it.
 func (t *Target) Observe(r Run) (o Observation, why string) { return t.ObserveBeside(r, Run{}) }
 
 // ObserveBeside is [Target.Observe] for a comparison, in which paired ran the same plan on another
@@ -180,7 +180,7 @@ func (t *Target) ObserveBeside(r, paired Run) (o Observation, why string) {
 		paired = Run{}
 	}
 	why = cmp.Or(whyIncomplete(r), t.WhyWeaker(r), t.WhyChanged(r),
-		t.whyNotProvoked(r), t.whyCheckerUndecided(r, paired))
+		t.whyNotProvoked(r), t.whyGap(r), t.whyCheckerUndecided(r, paired))
 	if why != "" {
 		return Inconclusive, why
 	}
