@@ -27,6 +27,8 @@ type listStore struct {
 	answersLast     api.Responders
 	// respond returns the response of a node, given the correct response. It may be nil. mu is held.
 	respond func(s *listStore, c listCall) (any, error)
+	// delay returns the further latency of a request. It may be nil.
+	delay func(c listCall) time.Duration
 
 	mu     sync.Mutex
 	items  []listItem
@@ -112,11 +114,13 @@ func (c listConn) send(ctx context.Context, r api.Request) (api.Result, error) {
 		return api.Result{}, sut.Failed(err)
 	}
 	s := c.store
-	time.Sleep(s.latency)
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	call := listCall{Request: r, node: c.node.ID, isLeader: status.Role == "leader",
 		hasLeader: status.Leader != ""}
+	if time.Sleep(s.latency); s.delay != nil {
+		time.Sleep(s.delay(call))
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	result := api.Result{Request: r, Sent: "GET /" + r.Name, Response: api.Response{Status: 200}}
 	switch r.Name {
 	case "last":
@@ -138,6 +142,9 @@ func (c listConn) send(ctx context.Context, r api.Request) (api.Result, error) {
 	case r.Name == "add":
 		s.add()
 		result.Captured = map[string][]json.RawMessage{"id": {fmt.Append(nil, len(s.items))}}
+	}
+	if _, isPart := body.(firstPage); isPart {
+		result.Unread = api.NextPageUnknown
 	}
 	result.Body, err = json.Marshal(body)
 	return result, err

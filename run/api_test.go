@@ -356,7 +356,7 @@ func TestErrorsThatAreRefusalsAreNoFailure(t *testing.T) {
 	}
 }
 
-func TestComparingTheLeaderWithItselfIsNotObservable(t *testing.T) {
+func TestARunThatComparesTheLeaderWithItselfIsUnknown(t *testing.T) {
 	s := &listStore{}
 	spec := listSpec(t, s, api.Workload, 1)
 	if err := spec.usePlan(nemesis.Schedule{}); err != nil {
@@ -364,7 +364,7 @@ func TestComparingTheLeaderWithItselfIsNotObservable(t *testing.T) {
 	}
 	res := runList(t, s, spec)
 	got := resultNamed(res, api.SameResponses)
-	if got.Validity != check.NotObservable ||
+	if res.Verdict != check.Unknown || !strings.Contains(got.Reason, "such as a partition") ||
 		!strings.Contains(got.Summary, "last (followers may forward it)") ||
 		!strings.Contains(got.Summary, "size (only one node answers it)") {
 		t.Errorf("got %v: %s", got.Validity, got.Summary)

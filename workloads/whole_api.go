@@ -68,6 +68,9 @@ func (wholeAPI) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op
 	if !canSend || !isRequest {
 		return Complete(op, true, nil, sut.Own(errors.New("the system has no such request")))
 	}
+	if invocation.AtCheckpoint {
+		ctx = api.WithAllPages(ctx)
+	}
 	result, err := sender.SendRequest(ctx, invocation.Request)
 	if !invocation.AtCheckpoint {
 		result.Response = result.Limit(api.MaxOperationBody)

@@ -14,17 +14,21 @@ import (
 	"errors"
 	"io"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/output"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // Options are the flags of `raftcheck compare` that are not settings of a run.
@@ -83,7 +87,23 @@ func Retract(storeDir string) error {
 
 // isComplete reports whether a run had a verdict, and its clients worked until the time limit.
 func isComplete(r run.Result) bool {
-	return r.Outcome().HasVerdict() && !r.Cut && r.EndedBy.IsZero() && r.Boot == nil
+	return (r.Outcome().HasVerdict() || onlyMeasures(r)) && !r.Cut && r.EndedBy.IsZero() &&
+		r.Boot == nil
+}
+
+// onlyMeasures reports whether a run lacks a verdict only since it had no fault that shows whose
+// state a response comes from. It still measures speed, and other pairs compare the responses.
+func onlyMeasures(r run.Result) bool {
+	if r.Outcome() != failure.Unknown || r.Report == nil {
+		return false
+	}
+	var undecided []string
+	for _, row := range r.Report.Properties {
+		if row.Validity == check.Unknown {
+			undecided = append(undecided, row.Code)
+		}
+	}
+	return slices.Equal(undecided, []string{api.NotTwoStates})
 }
 
 // Run compares the two builds, OLD first, prints the result, and writes it to the runs directory.

@@ -226,6 +226,8 @@ apiRequest:
   form: The fields of a form, which is URL-encoded unless type is multipart/form-data. $NAME? is an optional argument.
   poll: Makes a write that gets status 202 wait for its result. The value {} polls the Location of that response.
   capture: The path of the IDs in a successful response, or header:NAME, by the pool to which they are added. From header:location, the ID is the last segment of the path.
+  next_page: "The path of the token of a list's next page, or header:NAME, by the parameter that takes it, as in {after: meta.next}. By default, the usual names are tried. The value {} says that the read has no pages."
+  response_headers: The headers of a successful response to the read that are compared, besides ETag.
   weight: How often the write is sent, from 1 to 100. The default is 4 with capture, and otherwise 1.
   leader: Whether only the leader answers the read, even if followers forward it. The default follows from serves.
   unique: A path or a jq expression. No two successful responses to this write have the same value there; for a read, no response has it twice.

@@ -7,6 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 )
 
+const pagesAdvice = `name its token under "next_page", or raise --op-timeout, which all pages share`
+
 // markUnreadPages makes all rows of a read not compared if one has a list with unread pages: that
 // its short lists agree says nothing about the long ones. An optional argument such as the size of
 // a page spoils only its own row, if the list was read to its end without that argument.

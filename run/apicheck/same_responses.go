@@ -3,6 +3,7 @@ package apicheck
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -41,23 +42,24 @@ func (SameResponses) Check(_ context.Context, in *check.Input) check.Result {
 		}
 	}
 	res.Summary = fmt.Sprintf("%s compared between nodes at %s", phrase.Count(compared, "response"),
-		phrase.Count(len(t.checkpoints), "checkpoint")) + listed("; not compared: ", t.notCompared())
+		phrase.Count(len(t.checkpoints), "checkpoint")) +
+		listed("; not compared: ", t.notCompared()) + listed("; only in part: ", t.comparedInPart())
 	res.Notes = append(t.skippedCheckpoints(), t.waits()...)
 	t.addDoubts(&res)
 	if compared == 0 && res.Reason == "" {
 		res.Validity = check.NotObservable
-		res.Reason = "no read was seen to come from the states of two nodes"
+		res.Reason = api.NotTwoStates
 	}
 	return conclude(res)
 }
 
 // addDoubts makes res undecided if the table lacks the evidence that every run needs.
 func (t *table) addDoubts(res *check.Result) {
-	// A run that never cut off a follower could not find out whether followers forward a read.
-	hasEvidence := t.isStory()
+	reasons := map[api.Reason]bool{} // "" stands for a comparison
 	for _, r := range t.rows() {
-		hasEvidence = hasEvidence || slices.ContainsFunc(r.cells,
-			func(c cell) bool { return c.notCompared == "" || c.notCompared == mayForward })
+		for _, c := range r.cells {
+			reasons[c.notCompared] = true
+		}
 		markDoubt(res, r)
 	}
 	switch {
@@ -65,7 +67,15 @@ func (t *table) addDoubts(res *check.Result) {
 		res.Code, res.BlockedBy = "the nodes' final responses were not compared", cause.BlockedByOutage
 		res.Reason = res.Code + ", since the nodes did not come to apply the same entries; check the " +
 			"node logs, or raise --recovery-limit"
-	case !hasEvidence && res.Reason == "":
+	case reasons[""], t.isStory(), res.Reason != "":
+	case reasons[mayForward]:
+		res.Code = api.NotTwoStates
+		res.Reason = res.Code + listed(": ", t.notCompared()) + ". Add a fault, such as a partition, " +
+			"or use --concurrency 1 for a reference run"
+	case slices.ContainsFunc(slices.Collect(maps.Keys(reasons)), api.Reason.IsAboutPages):
+		res.Code = "no list was read to its last page"
+		res.Reason = res.Code + listed(": ", t.notCompared()) + "; " + pagesAdvice
+	default:
 		res.Code = "no accepted write changed a compared read"
 		res.Reason = res.Code + listed(": ", t.notCompared()) + ". Check the section \"api\": a read " +
 			"must show what the writes do, outside of \"ignore\", on two nodes or around a fault"
@@ -117,6 +127,20 @@ func (t *table) notCompared() (groups []string) {
 		groups = append(groups, strings.Join(names[why], ", ")+" ("+why+")")
 	}
 	return groups
+}
+
+// comparedInPart names the reads that were compared, but not on all pages, or not between nodes
+// although a follower that was cut off answered them.
+func (t *table) comparedInPart() (reads []string) {
+	for _, read := range t.tally().Reads {
+		for _, text := range collect.SortedKeys(read.NotCompared) {
+			why := api.Reason(text)
+			if read.Compared() > 0 && (why.IsAboutPages() || why == aloneDiffers || why == aloneWaits) {
+				reads = append(reads, read.Name+" ("+text+")")
+			}
+		}
+	}
+	return reads
 }
 
 // skippedCheckpoints returns a note on the checkpoints that read nothing, if there are any.

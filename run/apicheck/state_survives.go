@@ -87,6 +87,8 @@ func (t *table) addGap(res *check.Result, r *row) bool {
 		res.BlockedBy = cause.BlockedByOutage
 	case api.MayBeAdded:
 		res.Reason += "; if that is intended, add the field to \"ignore\" until the old build has it too"
+	case api.NextPageUnknown, api.PageFailed, api.PagesRepeat, api.TooManyPages:
+		res.Reason += "; " + pagesAdvice
 	case drifts:
 		res.Reason += "; raftcheck doctor --write measures for how long, so that runs can wait"
 	}

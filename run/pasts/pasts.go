@@ -95,6 +95,7 @@ func Plan(
 	if c.Has(faultname.DiskPower) && rng.IntN(4) == 0 {
 		restart = faultname.DiskPower
 	}
+	b.askFollowerAlone(focus)
 	if c.Has(restart) && !cfg.KeepMajority {
 		b.add(restart, nemesis.All, brief, api.Around)
 		b.write(200*time.Millisecond, 600*time.Millisecond)
@@ -172,6 +173,16 @@ func (b *builder) killAfterWrites() {
 	if b.Has(faultname.Kill) {
 		b.add(faultname.Kill, b.follower(), b.between(brief, 500*time.Millisecond), api.After)
 		b.letSubjectLead()
+	}
+}
+
+// askFollowerAlone cuts a follower off between two checkpoints. Only then can its own responses be
+// compared with those that it may have forwarded.
+func (b *builder) askFollowerAlone(focus Focus) {
+	const length = 400 * time.Millisecond
+	if focus != WritesInFlight && !b.System.OnlyLeader && b.Has(faultname.PartitionMajority) {
+		b.add(faultname.PartitionMajority, b.follower(), length, api.Around)
+		b.write(100*time.Millisecond, 200*time.Millisecond)
 	}
 }
 

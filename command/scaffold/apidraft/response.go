@@ -113,7 +113,8 @@ const statelessWords = "content transfer connection accept allow vary access lin
 	"traceparent span time timing duration runtime server served via node host instance leader term " +
 	"index cookie token cursor auth authorization authenticate secret key session csrf nonce"
 
-// responseKeys returns the keys that say what belongs to the response to a read. An ETag does anyway.
+// responseKeys returns the keys that say what belongs to the response to a read.
+// An ETag does anyway.
 func (r *Request) responseKeys() (keys []string) {
 	if r.pages.next != nil {
 		keys = append(keys, "next_page: "+flow(r.pages.next))

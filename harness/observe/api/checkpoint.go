@@ -26,8 +26,8 @@ type Alone struct {
 	Answered bool   `json:"answered"`
 	// Latency is that of the first read that it accepted.
 	Latency time.Duration `json:"latency_ns,omitempty"`
-	// If no write came between a checkpoint and the partition, Same has the reads that got the response
-	// of that checkpoint again, and Differs says that one did not.
+	// If no write came between a checkpoint and the partition, Same has the reads that got the
+	// response of that checkpoint again, and Differs says that one did not.
 	Same    []Request `json:"same,omitempty"`
 	Differs bool      `json:"differs,omitempty"`
 }
@@ -40,6 +40,10 @@ const (
 	SameAsReference = "same-as-reference"
 	StatedPromises  = "stated-promises"
 )
+
+// NotTwoStates is the reason of [SameResponses] if no row compares two nodes. It is also the code
+// of an undecided run that had no means to find out whether followers forward.
+const NotTwoStates = "no read was seen to come from the states of two nodes"
 
 // When says which checkpoints belong to a step of a plan.
 type When string

@@ -79,8 +79,8 @@ func (c *requests) faultEnded(op *history.Op) {
 	}
 }
 
-// readAlone begins to send a node the reads that no follower has answered alone yet, and those whose
-// responses are known. A trial needs no evidence, so it only finds out which reads followers
+// readAlone begins to send a node the reads that no follower has answered alone yet, and those
+// whose responses are known. A trial needs no evidence, so it only finds out which reads followers
 // forward.
 func (c *requests) readAlone(node string) {
 	byName := map[string][]aloneRead{}
