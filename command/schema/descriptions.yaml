@@ -237,7 +237,7 @@ apiRequest:
   unordered: *unordered
 pollSpec:
   path: A template over the first response, for the path to poll on the same node. The default is the path and the query of its Location.
-  until: A template for a condition over the polled response that ends the polling. By default, any status but 202 ends it.
+  until: A template for a condition over the polled response that ends the polling. By default, it ends when the task no longer says that it is under way.
 initSpec:
   <<: *request
   for: "The nodes that the step is sent to in turn: first (the default), others, all, or the name of a kind."
