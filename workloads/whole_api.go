@@ -72,7 +72,9 @@ func (wholeAPI) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op
 		ctx = api.WithAllPages(ctx)
 	}
 	result, err := sender.SendRequest(ctx, invocation.Request)
-	if !invocation.AtCheckpoint {
+	if !op.OnlyReads() {
+		result.Response = result.Limit(api.MaxWriteBody)
+	} else if !invocation.AtCheckpoint {
 		result.Response = result.Limit(api.MaxOperationBody)
 	}
 	if api.IsStep(&op) && result.Sent != "" { // a report shows the request even if it fails

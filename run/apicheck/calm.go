@@ -53,7 +53,7 @@ func (t *table) analyze(isQuick bool) *calmResult {
 		isStep[s.Op] = true
 	}
 	add := func(kind reference.Kind, r api.Request, why api.Reason) {
-		found.Cells = append(found.Cells, reference.Cell{NotCompared: why,
+		found.Cells = append(found.Cells, reference.Cell{NotCompared: cmp.Or(why, reference.TooFewRuns),
 			Step: &reference.Step{Kind: kind, Result: api.Result{Request: r}}})
 	}
 	for _, w := range t.writes {

@@ -68,6 +68,8 @@ func (t *table) addDoubts(res *check.Result) {
 		res.Reason = res.Code + ", since the nodes did not come to apply the same entries; check the " +
 			"node logs, or raise --recovery-limit"
 	case reasons[""], t.isStory(), res.Reason != "":
+	case slices.ContainsFunc(t.in.Promises.APIReads,
+		func(name string) bool { return t.calmReads(name) > 0 }):
 	case reasons[mayForward]:
 		res.Code = api.NotTwoStates
 		res.Reason = res.Code + listed(": ", t.notCompared()) + ". Add a fault, such as a partition, " +

@@ -8,10 +8,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// The history has the body of a response up to these sizes in bytes, and otherwise a digest.
-// Only the bodies of checkpoints are compared. Each must fit into a line of the history.
+// The history has the body of a response up to these sizes in bytes, and otherwise a digest. Those
+// of checkpoints and of writes are compared. Each must fit into a line of the history.
 const (
 	MaxCheckpointBody = history.MaxLine - 1<<20
+	MaxWriteBody      = 16 << 10
 	MaxOperationBody  = 1 << 10
 )
 

@@ -1,6 +1,7 @@
 package reference
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -105,7 +106,7 @@ func (a *Analysis) Result() Result {
 		if s.Kind == Open || s.Kind == Lookup {
 			continue
 		}
-		c := a.cell(best, i, res.Rest.Reason)
+		c := a.cell(best, i, cmp.Or(res.Rest.Reason, TooFewRuns))
 		if c.NotCompared == "" && i < best.reach && best.Replies[s.Op].WasDeclined {
 			res.Declined = append(res.Declined, s)
 		}
