@@ -84,6 +84,14 @@ func (s *Spec) OmittedWorkloads() (names []string) {
 	return names
 }
 
+// FurtherWorkloads returns those of the [Spec.OmittedWorkloads] that the system declares, such as a
+// queue or its own requests. Each needs runs of its own. External faults allow only one run.
+func (s *Spec) FurtherWorkloads() []string {
+	return slices.DeleteFunc(s.OmittedWorkloads(), func(name string) bool {
+		return s.hasExternalFaults() || !slices.Contains(sut.Abilities(s.System), sut.AbleAll(name))
+	})
+}
+
 // hasAllParts returns [workloads.Load.AllParts].
 func (s *Spec) hasAllParts() bool {
 	return s.Config.Load.Parts == "all" && !s.Promises.Reads.MayBeStale()

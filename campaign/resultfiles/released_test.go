@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/report/suitereport"
 	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
@@ -293,7 +294,7 @@ func TestAReleasedNightDemandsNoEvidence(t *testing.T) {
 		t.Fatal(err)
 	}
 	row := last.Runs[0]
-	row.Requests = []night.Request{{Name: "submit", Tried: 50}}
+	row.Requests = []night.Request{{Name: "submit", Tries: confidence.Tries{Tried: 50}}}
 	next := &suitereport.Suite{Results: night.Results{Runs: []night.Run{row}}}
 	next.Remember(last)
 	if last.Judge() != failure.Valid || next.Judge() != failure.Valid || len(next.Nights) != 1 {

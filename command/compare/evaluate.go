@@ -39,6 +39,10 @@ func (g *gate) evaluate(interrupted bool) *comparison {
 	} else {
 		g.addPlainRuns(r)
 	}
+	if !g.isWorse() { // a failure may be the reason
+		g.addGaps(r)
+	}
+	g.addWorkloads(r)
 	g.addMetrics(r)
 	r.conclude()
 	r.next = g.nextStep(r.objections())
@@ -192,7 +196,7 @@ func (g *gate) requireRuns(r result, title string, runs failure.Tally, needed in
 		r.text = fmt.Sprintf("%d of %s had a verdict", runs.Decided(),
 			phrase.Count(needed, "required run"))
 		r.advice.effort = g.opts.twiceTheBudget()
-		if runs.Decided() > 0 {
+		if runs.Decided() > 0 && g.opts.Budget > 0 {
 			r.advice.effort.budget = failure.BudgetFor(g.opts.Budget, runs.Decided(), needed)
 		}
 	}
@@ -216,7 +220,7 @@ func (g *gate) addPlainRuns(r *comparison) {
 	}
 	r.add(res)
 	isDecided := r.Verdict != tooFew || g.isWorse()
-	r.EndedEarly = isDecided && !r.OutOfBudget && g.randomPairsBegun < g.opts.MaxPairs
+	r.EndedEarly = isDecided && !r.OutOfBudget && g.speedSeries.begun < g.opts.MaxPairs
 	const skipped = "The other pairs were skipped, because the result was clear"
 	switch {
 	case r.OutOfBudget:

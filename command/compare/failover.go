@@ -26,7 +26,7 @@ const (
 // failoverPairs are the pairs that measure how long writes stop when a node fails.
 type failoverPairs struct {
 	failoverPlan
-	pairsBegun int
+	series
 	endedPairs []*pair
 }
 
@@ -49,18 +49,15 @@ type failoverResult struct {
 // or there is no time.
 func (g *gate) nextForFailover() *campaign.Job {
 	f := &g.failover
-	if g.startErr != nil || f.pairsBegun >= g.opts.MaxPairs || !g.fitsBudget(f.length) {
+	if g.startErr != nil || f.begun >= g.opts.MaxPairs || !g.fitsBudget(f.length) {
 		return nil
 	}
-	if r := f.result(g.opts); r.Verdict != tooFew || r.futile {
+	if r := f.result(g.opts); (r.Verdict != tooFew || r.futile) && !g.hasOpenGap(&f.series) {
 		return nil
 	}
 	in := run.Plan{Config: f.settings(g.randomPairSettings), Schedule: f.schedule}
-	p := &pair{plan: in}
-	p.plan.Config.Seed += uint64(f.pairsBegun)
-	f.pairsBegun++
-	g.inProgress = append(g.inProgress, p)
-	return g.job(p)
+	in.Config.Seed += uint64(f.begun)
+	return g.beginPair(in, &f.series)
 }
 
 // isFailoverPlan reports whether p is the plan that measures failover.

@@ -38,13 +38,20 @@ type gate struct {
 	randomPairSettings config.Config
 	// randomPairs are the random pairs that have ended.
 	randomPairs []*pair
-	// randomPairsBegun and replaysBegun count the random pairs and the replays that have begun.
-	randomPairsBegun, replaysBegun int
-	inProgress                     []*pair // the pairs that have not been counted, the oldest first
-	endedPairs                     []*pair // all counted pairs; only without a search
-	findings                       findings
-	failover                       failoverPairs
-	persistentErrors               []*persistentError
+	speedSeries series // of the random pairs
+	// replaysBegun counts the replays that have begun.
+	replaysBegun int
+	workloads    []*workloadPairs
+	// isPaced reports that the user has left the times of a run to raftcheck.
+	isPaced bool
+	// shownByNew has the subjects for which NEW has evidence, without replays and upgrades.
+	shownByNew map[subject]bool
+
+	inProgress       []*pair // the pairs that have not been counted, the oldest first
+	endedPairs       []*pair // all counted pairs; only without a search
+	findings         findings
+	failover         failoverPairs
+	persistentErrors []*persistentError
 
 	startErr    error    // set if a build cannot run at all; no further pair is measured
 	outOfBudget bool     // a random pair did not fit into the budget
@@ -104,6 +111,7 @@ func (g *gate) runSearch(ctx context.Context) {
 
 func newGate(env run.Env, sides [2]build, opts Options) *gate {
 	g := &gate{env: env, opts: opts, sides: sides, noVerdictCounts: map[cause.ID]int{},
+		isPaced: sides[newSide].cfg.Paced, shownByNew: map[subject]bool{},
 		upgrades: upgrades{Skipped: whyNoUpgrade(sides[oldSide], sides[newSide])}}
 	atOnce := min(maxAtOnce(), cmp.Or(opts.Jobs, maxAtOnce()))
 	if opts.Search {
@@ -179,6 +187,7 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 	specs[newSide].Faults = slices.DeleteFunc(specs[newSide].Faults,
 		func(f nemesis.Fault) bool { return s.Space.UnsupportedFaults[f.Name()] != "" })
 	g.planFailover(specs)
+	g.planWorkloads(specs)
 	return s.Load()
 }
 
@@ -193,8 +202,21 @@ func (g *gate) resolve(b build) (run.Spec, error) {
 		return run.Spec{}, b.positions.Locate(err)
 	}
 	spec, err := space.Spec()
-	spec.Config.Nodes = usualNodes(space)
+	spec.Config.Nodes, spec.Config.Load = usualNodes(space), b.cfg.Load
 	return spec, err
+}
+
+// spaceOfBothBuilds returns the space of the search for plans that also run OLD, which may not
+// start with all options and sizes of NEW. The named setting keeps its value too.
+func (g *gate) spaceOfBothBuilds(fixed string) explore.Space {
+	space := g.search.Space
+	space.Base.Seed = ^space.Base.Seed // so that the plans differ from those of the search
+	space.Options = explore.Options{}
+	space.Base.Nodes = usualNodes(space)
+	space.Fixed = func(setting string) bool {
+		return setting == fixed || setting == "nodes" || g.search.Space.Fixed(setting)
+	}
+	return space
 }
 
 // usualNodes returns the size of the cluster in the runs that do not choose one at random.

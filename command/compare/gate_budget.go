@@ -21,8 +21,9 @@ func (g *gate) run(ctx context.Context) error {
 		g.runsWhile(func() bool { return time.Now().Before(halfTime) }, g.nextInFirstHalf))
 	// compareSpeed returns early when one of its runs shows a failure, which must be replayed first.
 	// So alternate between replays and measuring, until a round starts no new pair.
-	for begun := -1; err == nil && begun < g.randomPairsBegun+g.failover.pairsBegun && !g.isWorse(); {
-		begun = g.randomPairsBegun + g.failover.pairsBegun
+	pairsBegun := func() int { return g.speedSeries.begun + g.failover.begun + g.workloadPairsBegun() }
+	for begun := -1; err == nil && begun < pairsBegun() && !g.isWorse(); {
+		begun = pairsBegun()
 		if err = c.Run(ctx, g.runsWhile(g.mayStillShip, g.nextRequiredRun)); err == nil && !g.isWorse() {
 			err = g.compareSpeed(ctx)
 		}
@@ -142,8 +143,9 @@ func speedRunTime(budget time.Duration) time.Duration {
 	return min(max(budget/360, time.Second), 10*time.Second).Round(time.Second)
 }
 
-// compareSpeed runs short pairs without faults and pairs that measure failover, while nothing else
-// runs. It returns when both are decided, or when a failure needs replays.
+// compareSpeed runs short pairs without faults, pairs that measure failover, and those of further
+// workloads, while nothing else runs. It returns when all are decided, or when a failure needs
+// replays.
 func (g *gate) compareSpeed(ctx context.Context) error {
 	if !g.hasBegunSpeed {
 		g.hasBegunSpeed = true
@@ -166,7 +168,7 @@ func (g *gate) compareSpeed(ctx context.Context) error {
 	}
 	began := time.Now()
 	err := c.Run(ctx, g.runsWhile(shouldContinue,
-		func() (*campaign.Job, error) { return g.nextForMetrics(), nil }))
+		func() (*campaign.Job, error) { return g.nextOfSeries(), nil }))
 	g.speedTook += time.Since(began)
 	return cmp.Or(err, g.startErr)
 }

@@ -18,10 +18,11 @@ const oldSide, newSide = 0, 1
 // pair is the runs of one plan on OLD and on NEW. It can be evidence about any finding.
 type pair struct {
 	plan run.Plan
-	// owner and replayedPlan are the finding and the plan that a replay is made for. Both are nil for
-	// a pair that measures speed or failover.
+	// owner and replayedPlan are the finding and the plan that a replay is made for. Any other pair
+	// belongs to a series instead.
 	owner        *finding
 	replayedPlan *failingPlan
+	series       *series
 
 	// runs and evidence have the results, indexed by oldSide and newSide.
 	runs                 [2]run.Result
@@ -38,11 +39,10 @@ func (g *gate) secondRun() *campaign.Job {
 	return nil
 }
 
-// nextRandomPair returns the first run of the next random pair, or nil if a build cannot run it.
-func (g *gate) nextRandomPair() *campaign.Job {
-	p := &pair{plan: run.Plan{Config: g.randomPairSettings}}
-	p.plan.Config.Seed += uint64(g.randomPairsBegun)
-	g.randomPairsBegun++
+// beginPair returns the first run of another pair of a series, or nil if a build cannot run it.
+func (g *gate) beginPair(plan run.Plan, s *series) *campaign.Job {
+	p := &pair{plan: plan, series: s}
+	s.begun++
 	g.inProgress = append(g.inProgress, p)
 	return g.job(p)
 }
@@ -156,10 +156,14 @@ func (g *gate) countPairs() {
 		case p.replayedPlan != nil:
 			p.replayedPlan.inProgress--
 		case p.runs[oldSide].Cut || p.runs[newSide].Cut: // an incomplete pair measures nothing
-		case g.failover.isFailoverPlan(p.plan):
+		case p.series == &g.failover.series:
 			g.failover.endedPairs = append(g.failover.endedPairs, p)
-		default:
+		case p.series == &g.speedSeries:
 			g.randomPairs = append(g.randomPairs, p)
+		}
+		if p.series != nil {
+			p.series.add(p)
+			g.recordEvidenceOfNew(p.runs[newSide].Report)
 		}
 		g.findings.findOrAddAll(p.evidence[newSide], !g.isUpgrade(p.plan))
 		g.findings.findOrAddAll(p.evidence[oldSide], false)

@@ -33,13 +33,15 @@ func (g *gate) preparePlain(ctx context.Context) (err error) {
 	g.setCommand(specs)
 	g.dropUnsupported(ctx, &specs[newSide])
 	g.planFailover(specs)
+	g.planWorkloads(specs)
 	cfg, within := g.sides[newSide].cfg, ""
 	if g.opts.Budget > 0 {
 		within = fmt.Sprintf(" within %v", g.opts.Budget)
 	}
 	g.printProgress("up to %d pairs of runs%s, from seed %d on; clients work for %v in each run",
 		g.opts.MaxPairs, within, cfg.Seed, cfg.TimeLimit)
-	terminal.ProgressOf(ctx).ExpectRuns(len(g.sides) * g.opts.MaxPairs)
+	terminal.ProgressOf(ctx).ExpectRuns(len(g.sides) *
+		(g.opts.MaxPairs + len(g.workloads)*g.pairsPerWorkload()))
 	return nil
 }
 
@@ -66,7 +68,7 @@ func (g *gate) nextPlain() (*campaign.Job, error) {
 			return job, nil
 		}
 	}
-	return g.nextForMetrics(), nil
+	return g.nextOfSeries(), nil
 }
 
 // recordPair keeps a pair that has ended, and prints a line for each of its runs.
@@ -77,6 +79,8 @@ func (g *gate) recordPair(p *pair) {
 		label = fmt.Sprintf("%*s", len(label), "replay")
 	} else if g.failover.isFailoverPlan(p.plan) {
 		label = fmt.Sprintf("%*s", len(label), "failover")
+	} else if p.series != &g.speedSeries {
+		label = fmt.Sprintf("%*s", len(label), p.plan.Config.Workload)
 	}
 	for side, res := range p.runs {
 		if g.startErr == nil && !res.Interrupted {

@@ -133,6 +133,9 @@ func (r *comparison) conclude() {
 		}
 	}
 	r.Decision = verdicts[r.Verdict].withoutSearch
+	if all := r.objections(); len(all) > 0 && all[0].label == lostEvidence {
+		r.Decision = verdicts[r.Verdict].withSearch // more runs would not help
+	}
 	if r.hasSearch() {
 		r.Decision = verdicts[r.Verdict].withSearch
 		r.Answer, r.Evidence = r.answer(), r.evidence()

@@ -61,6 +61,9 @@ func (s *simulation) env() run.Env {
 		}
 		s.made[side]++
 		res := s.builds(side, q).Simulate(ctx, q)
+		if res.Report != nil {
+			res.Report.Run.Workload = q.Config.Workload
+		}
 		if s.made[oldSide]+s.made[newSide] == 1 {
 			res.Took += s.firstDelay
 			res.Dir = s.firstDir
@@ -101,6 +104,15 @@ func (s *simulation) specs(t *testing.T) [2]run.Spec {
 	return [2]run.Spec{spec, spec}
 }
 
+// plan plans the pairs that prepare would.
+func (s *simulation) plan(t *testing.T, g *gate) {
+	t.Helper()
+	g.planFailover(s.specs(t))
+	if s.hasAPI {
+		g.workloads = []*workloadPairs{{name: api.Workload, inBoth: true}}
+	}
+}
+
 // gate runs a release gate.
 func (s *simulation) gate(t *testing.T) (a *comparison) {
 	t.Helper()
@@ -123,7 +135,7 @@ func (s *simulation) gate(t *testing.T) (a *comparison) {
 		g.search.Space, g.search.Request, g.search.Known = space, s.request, s.known
 		s.coverage = g.env.Coverage
 		g.search.Scenarios.TimeShare, g.campaign.AtOnce = 0, 1
-		g.planFailover(s.specs(t))
+		s.plan(t, g)
 		if err := g.run(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -140,7 +152,7 @@ func (s *simulation) plain(t *testing.T) (r *comparison) {
 		s.opts.Search = false
 		c := newGate(s.env(), testBuilds(), s.opts)
 		c.search.Request, c.search.Known, c.campaign.AtOnce = s.request, s.known, 1
-		c.planFailover(s.specs(t))
+		s.plan(t, c)
 		if err := c.runPlain(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stats"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -32,24 +33,30 @@ func (g *gate) needsSpeedPair() bool {
 	case g.startErr != nil, g.outOfBudget,
 		confidence.IsFutile(incomplete, len(g.randomPairs)-incomplete):
 		return false
-	case g.randomPairsBegun-incomplete >= g.opts.MaxPairs: // a pair without a verdict is replaced
+	case g.speedSeries.begun-incomplete >= g.opts.MaxPairs: // a pair without a verdict is replaced
 		return false
 	}
 	return g.opts.AllPairs || len(g.randomPairs) < failure.MinRuns ||
+		g.hasOpenGap(&g.speedSeries) ||
 		g.speedComparison().Verdict == tooFew
 }
 
-// nextForMetrics returns the first run of a pair that measures speed or failover, or nil. The two
-// take turns while both are undecided, so that neither uses up the budget.
-func (g *gate) nextForMetrics() *campaign.Job {
-	first, second := g.nextForSpeed, g.nextForFailover
-	if g.failover.pairsBegun < g.randomPairsBegun {
-		first, second = second, first
+// nextOfSeries returns the first run of a pair that measures speed or failover, or tests a further
+// workload, or nil. They take turns, so that none uses up the budget.
+func (g *gate) nextOfSeries() *campaign.Job {
+	type turn struct {
+		begun int
+		next  func() *campaign.Job
 	}
-	if job := first(); job != nil {
-		return job
+	turns := []turn{{g.speedSeries.begun, g.nextForSpeed}, {g.failover.begun, g.nextForFailover},
+		{g.workloadPairsBegun(), g.nextForWorkloads}}
+	slices.SortStableFunc(turns, func(a, b turn) int { return a.begun - b.begun })
+	for _, t := range turns {
+		if job := t.next(); job != nil {
+			return job
+		}
 	}
-	return second()
+	return nil
 }
 
 // nextForSpeed returns the first run of a random pair, or nil if none is needed or there is no
@@ -62,7 +69,9 @@ func (g *gate) nextForSpeed() *campaign.Job {
 	if g.outOfBudget = !g.fitsBudget(limit); g.outOfBudget {
 		return nil
 	}
-	return g.nextRandomPair()
+	plan := run.Plan{Config: g.randomPairSettings}
+	plan.Config.Seed += uint64(g.speedSeries.begun)
+	return g.beginPair(plan, &g.speedSeries)
 }
 
 // completePairs returns the reports of the random pairs that measure speed.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/campaign"
-	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -105,7 +104,7 @@ const (
 
 // nextUpgrade returns a run with an upgrade if one is due, or else nil.
 func (g *gate) nextUpgrade() *campaign.Job {
-	u, space := &g.upgrades, g.search.Space
+	u, space := &g.upgrades, g.spaceOfBothBuilds("time-limit")
 	if !g.isSetByUser("time-limit") {
 		space.Base.TimeLimit *= 2 // for faults before, between and after the steps of an upgrade
 	}
@@ -120,15 +119,8 @@ func (g *gate) nextUpgrade() *campaign.Job {
 	if u.Skipped != "" || !isDue || !g.search.Campaign.Fits(space.Base.TimeLimit) {
 		return nil
 	}
-	space.Base.Seed = ^space.Base.Seed // so that the plans differ from those of the search
 	space.Base.Binary, space.Base.Image = g.sides[oldSide].cfg.Binary, g.sides[oldSide].cfg.Image
 	space.Base.UpgradeTo = g.sides[newSide].program()
-	// OLD may not start with all options and sizes of NEW.
-	space.Options = explore.Options{}
-	space.Base.Nodes = usualNodes(space)
-	space.Fixed = func(setting string) bool {
-		return setting == "time-limit" || setting == "nodes" || g.search.Space.Fixed(setting)
-	}
 	var err error
 	for range maxUnusableSettings {
 		u.generated++

@@ -22,8 +22,8 @@ const (
 // that are not known, test safety. Coverage concerns the run and not the store, and has no kind.
 func KindOf(checker string) Kind { return PromiseOf(checker).Kind }
 
-// isWaived reports whether waived lists the checker, by its name or by its [Kind].
-func isWaived(waived []string, checker string) bool {
+// IsWaived reports whether waived lists the checker, by its name or by its [Kind].
+func IsWaived(waived []string, checker string) bool {
 	return slices.Contains(waived, checker) || slices.Contains(waived, string(KindOf(checker)))
 }
 

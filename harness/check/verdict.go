@@ -83,7 +83,7 @@ func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 	for i, c := range checkers {
 		v.Results[i] = await(ctx, c, done[i], graceEnds)
 		v.Results[i].expandCode()
-		if isWaived(in.Promises.Waived, c.Name()) && !in.reportsEarlyEnd(c) {
+		if IsWaived(in.Promises.Waived, c.Name()) && !in.reportsEarlyEnd(c) {
 			v.Results[i].waive()
 		}
 	}

@@ -75,7 +75,7 @@ func Tell(r *night.Run, rep *runreport.Report) {
 	r.Why, r.Ops, r.Repeat = runreport.VerdictReasons(rep), rep.Figures.Total.All(), rep.Run.Repeat
 	r.Rate, r.P99, r.Replay = rep.Figures.Rate, rep.Figures.Total.P99, rep.Run.Replay
 	r.Problems, r.Faults, r.Builds = rep.Evidence().Problems, 0, rep.Run.Builds
-	r.Tested, r.Notices = rep.Tested, rep.Notices
+	r.Tested, r.Notices, r.Requests = rep.Tested, rep.Notices, night.RequestsOf(rep.Properties)
 	for _, f := range rep.Figures.Faults {
 		r.Faults += f.Installed
 	}
@@ -83,10 +83,6 @@ func Tell(r *night.Run, rep *runreport.Report) {
 	for _, row := range rep.Properties {
 		if row.Validity == check.Invalid {
 			found = append(found, row.Findings...)
-		}
-		if row.Checker == api.RequestsWork {
-			tally, _ := api.ParseTally(row.Details) // earlier releases have none
-			r.Requests = night.RequestsOf(tally)
 		}
 		if row.Checker == api.SameAsReference {
 			r.HasReference = row.Details != nil

@@ -53,7 +53,7 @@ func (r Run) Simulate(ctx context.Context, q run.Request) run.Result {
 	}
 	rep := &runreport.Report{Verdict: check.Valid, Properties: r.results(), Faults: r.faults(q)}
 	for _, row := range rep.Properties {
-		if row.Validity != check.Valid && rep.Verdict != check.Invalid {
+		if row.Validity == check.Invalid || row.Validity == check.Unknown && rep.Verdict == check.Valid {
 			rep.Verdict = row.Validity
 		}
 	}

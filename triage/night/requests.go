@@ -5,35 +5,39 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
-	"github.com/raftcheck/raftcheck/internal/stats"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // Request adds up the evidence that the runs of a system have for one of the store's own requests.
 type Request struct {
+	// System is set only in a sum of runs.
 	System string `json:"system,omitempty"`
 	Name   string `json:"name"`
 	Read   bool   `json:"read,omitempty"`
-	// Tried counts the writes that were sent, or the results of a read. Evidence counts those that
-	// were accepted, or compared.
-	Tried    int `json:"tried"`
-	Evidence int `json:"evidence"`
-	// RunsTried and RunsWithEvidence count the runs in which these numbers were not 0. Only sums of
-	// runs have them, and System.
-	RunsTried        int `json:"runs_tried,omitempty"`
-	RunsWithEvidence int `json:"runs_with_evidence,omitempty"`
+	// Tries counts the writes that were sent and accepted, or the results of a read and those that
+	// were compared.
+	confidence.Tries
 }
 
-// RequestsOf returns the requests in the tally of a run.
-func RequestsOf(t api.Tally) (all []Request) {
+// RequestsOf returns the requests of a run, given the results of its checkers.
+func RequestsOf(results []check.Result) (all []Request) {
+	i := slices.IndexFunc(results, func(r check.Result) bool { return r.Checker == api.RequestsWork })
+	if i < 0 {
+		return nil
+	}
+	t, _ := api.ParseTally(results[i].Details) // earlier releases have none
 	for _, w := range t.Writes {
-		all = append(all, Request{Name: w.Name, Tried: w.Sent, Evidence: w.Accepted})
+		all = append(all, Request{Name: w.Name,
+			Tries: confidence.Tries{Tried: w.Sent, Evidence: w.Accepted}})
 	}
 	for _, r := range t.Reads {
-		all = append(all, Request{Name: r.Name, Read: true, Tried: r.Tried(), Evidence: r.Compared()})
+		all = append(all, Request{Name: r.Name, Read: true,
+			Tries: confidence.Tries{Tried: r.Tried(), Evidence: r.Compared()}})
 	}
 	return all
 }
@@ -54,10 +58,7 @@ func (s *Results) Requests() (sums []Request) {
 				q.Tried = 0
 			}
 			key := Request{System: r.System, Name: q.Name, Read: q.Read}
-			sum := collect.FindOrAdd(&sums, key, key.isSame)
-			sum.Tried, sum.RunsTried = sum.Tried+q.Tried, sum.RunsTried+min(q.Tried, 1)
-			sum.Evidence += q.Evidence
-			sum.RunsWithEvidence += min(q.Evidence, 1)
+			collect.FindOrAdd(&sums, key, key.isSame).AddRun(q.Tries)
 		}
 	}
 	return sums
@@ -131,7 +132,7 @@ func (s *Results) lostEvidence() (all []Uncertainty) {
 	}
 	for _, q := range s.Requests() {
 		i := slices.IndexFunc(s.greenRequests(), q.isSame)
-		if i < 0 || !q.hasLost(s.greenRequests()[i]) {
+		if i < 0 || !q.HasLost(s.greenRequests()[i].Tries) {
 			continue
 		}
 		what, green := "the write %s of %s was accepted", s.greenRequests()[i]
@@ -144,20 +145,4 @@ func (s *Results) lostEvidence() (all []Uncertainty) {
 			Accept: "If that is intended, remove " + q.Name + " from the system file, or rename it"})
 	}
 	return all
-}
-
-// hasLost reports whether q lacks the evidence that it had in green, and chance is unlikely.
-// The tries of one run depend on its faults and its other writes, so the runs must show it too.
-func (q Request) hasLost(green Request) bool {
-	const (
-		chanceLimit = 0.001 // low, since each night tests every request
-		minEvidence = 3
-	)
-	isTelling := func(tries, greenHits, greenTries int) bool {
-		wasCertain := greenHits == greenTries && 2*tries >= greenTries // no two nights try equally often
-		return wasCertain || stats.Fisher(0, tries, greenHits, greenTries) < chanceLimit
-	}
-	return q.Evidence == 0 && green.Evidence >= minEvidence &&
-		isTelling(q.Tried, green.Evidence, green.Tried) &&
-		isTelling(q.RunsTried, green.RunsWithEvidence, green.RunsTried)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -25,13 +26,15 @@ func nightAfter(last *Results, runs ...[]Request) *Results {
 
 // submits returns n runs with the same figures for the write submit.
 func submits(n, accepted, sent int) [][]Request {
-	return slices.Repeat([][]Request{{{Name: "submit", Tried: sent, Evidence: accepted},
-		{Name: "jobs", Read: true, Tried: 6, Evidence: 6}}}, n)
+	return slices.Repeat([][]Request{{
+		{Name: "submit", Tries: confidence.Tries{Tried: sent, Evidence: accepted}},
+		{Name: "jobs", Read: true, Tries: confidence.Tries{Tried: 6, Evidence: 6}}}}, n)
 }
 
 func TestANightMissesEvidenceThatChanceDoesNotExplain(t *testing.T) {
 	read := func(compared int) [][]Request {
-		return [][]Request{{{Name: "jobs", Read: true, Tried: 6, Evidence: compared}}}
+		return [][]Request{{
+			{Name: "jobs", Read: true, Tries: confidence.Tries{Tried: 6, Evidence: compared}}}}
 	}
 	for _, c := range []struct {
 		why            string

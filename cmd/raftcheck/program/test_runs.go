@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/campaign"
-	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -27,10 +26,8 @@ func (o *testOptions) requests(cmd *cobra.Command) ([]run.Request, error) {
 	}
 	all := []run.Request{q}
 	repeatsRun := o.configFile != "" && o.positions == nil
-	isExternal := slices.Contains(q.Config.Faults, run.ExternalFaults)
-	for _, name := range q.OmittedWorkloads() {
-		isDeclared := slices.Contains(sut.Abilities(q.System), sut.AbleAll(name))
-		if !isDeclared || namesWorkload || repeatsRun || isExternal {
+	for _, name := range q.FurtherWorkloads() {
+		if namesWorkload || repeatsRun {
 			continue
 		}
 		cfg := o.cfg
