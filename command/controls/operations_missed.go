@@ -140,8 +140,7 @@ func (r *opsRun) whyUnnoticed(requiredOp string) outcome {
 	case len(r.injected) == 0:
 		return r.impossible(fmt.Sprintf("the workload %s has no %s", r.workload.Name(), requiredOp))
 	case undecidedRow != nil:
-		o.result, o.text = night.ControlUndecided, fmt.Sprintf("the checker %s did not decide: %s",
-			undecidedRow.Checker, phrase.FirstLine(undecidedRow.Reason))
+		o = tryAgain(notDecidedBy(*undecidedRow))
 	default:
 		o.text = fmt.Sprintf("the workload %s left no evidence of the injected bug: in run %d, the "+
 			"bug affected %d operations, and later writes overwrote the keys of %d of them",

@@ -81,7 +81,7 @@ func TestARowSaysWhyOperationsWentUnnoticed(t *testing.T) {
 		{"nearly all operations read", plant.LostWrite, func(s *Setup) {
 			s.Config.Workload, s.Config.Load.Keys = "register", 1
 			s.Config.Load.Reads, s.Config.Rate = 0.999999, 50
-		}, night.ControlMissed, "too few reads or writes"},
+		}, night.ControlUndecided, "too few reads or writes"},
 		{"reads are declared too weak", plant.StaleRead, func(s *Setup) { s.Config.Reads = "eventual" },
 			night.ControlAllowed, "no real read in this run was stale"},
 		{"reads are as weak as declared", plant.StaleRead,

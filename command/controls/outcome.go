@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -42,7 +43,30 @@ func (c control) outcomeOfRun(ctx context.Context, a *attempt) (outcome, error) 
 	if a.res.Cut {
 		return outOfTime(), a.res.Failure
 	}
-	return cmp.Or(exempted, criteria.ifUnnoticed), a.res.Failure
+	return cmp.Or(exempted, a.requireVerdict(criteria.ifUnnoticed)), a.res.Failure
+}
+
+// requireVerdict turns a miss into an undecided outcome if a checker did not decide. Such a run
+// would not have passed, and may have lacked the time to prove the bug.
+func (a *attempt) requireVerdict(o outcome) outcome {
+	if o.result != night.ControlMissed {
+		return o
+	}
+	for _, row := range a.res.Report.Properties {
+		switch {
+		case row.Validity != check.Unknown:
+		case row.Checker == (check.Coverage{}).Name(): // it finds no bugs, so the advice still holds
+			o.result, o.retry = night.ControlUndecided, true
+			o.text += "; the run had no verdict"
+		default:
+			return tryAgain(notDecidedBy(row))
+		}
+	}
+	return o
+}
+
+func notDecidedBy(row check.Result) outcome {
+	return undecided("the checker %s did not decide: %s", row.Checker, phrase.FirstLine(row.Reason))
 }
 
 // isBroken reports whether a checker found a violation, even if the promise is waived.
