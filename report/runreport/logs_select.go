@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 	"github.com/raftcheck/raftcheck/harness/nodelog/logrecord"
 	"github.com/raftcheck/raftcheck/harness/observe/raftevent"
@@ -78,8 +79,8 @@ type lineKind struct {
 func (r *Report) numbersOf(f finding) (numbers []string) {
 	const most = 6
 	text := quoteOf(f).Line
-	if f.Exit != nil && text == "" && len(f.Exit.Lines) > 0 {
-		text = f.Exit.Lines[len(f.Exit.Lines)-1]
+	if f.Exit != nil && text == "" {
+		text = (*cause.Exit)(f.Exit).LastLine()
 	}
 	for _, c := range slices.Backward(r.proofOf(f)) {
 		text += "; " + c.Text

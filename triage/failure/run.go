@@ -273,9 +273,9 @@ func textOf(f check.Finding, message string) string {
 	if class.Class(f.Class).NamesUntested() { // the headline would only repeat the class
 		return f.Text
 	}
-	x := f.Exit
-	if x != nil && len(x.Lines) > 0 && strings.HasPrefix(message, cause.ExitPrefix) {
-		return BriefWithTime(f) + "; its last line: " + strings.TrimSpace(x.Lines[len(x.Lines)-1])
+	x := (*cause.Exit)(f.Exit)
+	if x != nil && x.LastLine() != "" && strings.HasPrefix(message, cause.ExitPrefix) {
+		return BriefWithTime(f) + "; its last line: " + strings.TrimSpace(x.LastLine())
 	}
 	return BriefWithTime(f)
 }

@@ -29,7 +29,8 @@ func ID(f cause.Finding, all []cause.Finding, nodes []string) cause.ID {
 }
 
 // Messages returns the [cause.Messages] as releases up to f4d1051 gave them. They saw only the last
-// lines of a process, and did not read the crash reports of Python and Erlang.
+// lines of a process, and did not read the crash reports of Python and Erlang. Releases up to
+// 9411b744 took the ellipsis that ends a shortened stack trace for the last line.
 func Messages(all []cause.Finding, nodes []string) []cause.Message {
 	all = slices.Clone(all)
 	for i := range all {
@@ -37,6 +38,9 @@ func Messages(all []cause.Finding, nodes []string) []cause.Message {
 		case f.Exit != nil:
 			f.Exit = new(*f.Exit)
 			f.Exit.Lines = f.Exit.Lines[slices.Index(f.Exit.Lines, cause.Gap)+1:]
+			if n := len(f.Exit.Lines); n > 0 && f.Exit.Lines[n-1] == cause.OmittedFrames {
+				f.Exit.Lines = append(f.Exit.Lines[:n-1:n-1], " …") // an ordinary line
+			}
 		case f.Class == string(class.UncaughtException) && f.Log != nil && f.Log.Lines != nil:
 			f.Log = nil
 		}

@@ -114,6 +114,29 @@ func Messages(all []Finding, nodes []string) []Message {
 // Gap is the line of [Exit.Lines] that separates the reason for an exit from the last lines.
 const Gap = "…"
 
+// OmittedFrames is the line of [Exit.Lines] that stands for the rest of a stack trace, after its
+// first FirstFrames lines.
+const OmittedFrames, FirstFrames = "\t…", 2
+
+// frameLine matches a line of a stack trace: it is indented, or has only the name of a function.
+var frameLine = regexp.MustCompile(`^(\t|  |\S+(\(.*\))?$)`)
+
+// LastLine returns the last line that the process logged, or "". If the log ends with a stack trace
+// that raftcheck has shortened, it returns the line before that trace.
+func (x *Exit) LastLine() string {
+	_, lines := x.splitLines()
+	for n := len(lines); n > 0; n = len(lines) {
+		if lines[n-1] != OmittedFrames {
+			return lines[n-1]
+		}
+		lines = lines[:n-1]
+		for i := 0; i < FirstFrames && len(lines) > 0 && frameLine.MatchString(lines[len(lines)-1]); i++ {
+			lines = lines[:len(lines)-1]
+		}
+	}
+	return ""
+}
+
 // ReasonFinder returns the reason that a process logged for its exit, and the index of its first
 // line in [Exit.Lines]. The index is -1 if there is none.
 type ReasonFinder func(*Exit) (text string, index int)
@@ -249,8 +272,8 @@ func (x *Exit) message(nodes []string) Message {
 	switch {
 	case x.OOM:
 		why = Message{Pattern: "out of memory", Quote: "out of memory"}
-	case len(x.Lines) > 0 && !x.isBySignal():
-		why = messageIn(amOrPM.ReplaceAllString(x.Lines[len(x.Lines)-1], "$1"), nodes)
+	case !x.isBySignal():
+		why = messageIn(amOrPM.ReplaceAllString(x.LastLine(), "$1"), nodes)
 	}
 	code := ExitPrefix + strconv.Itoa(x.Code)
 	if why.Pattern == "" {

@@ -36,9 +36,6 @@ func ReadLastLines(path string) []string {
 // LastLines is like [ReadLastLines], for output that is in memory.
 func LastLines(output []byte) []string { return lastLinesOf(linesOf(output)) }
 
-// firstFrames is how many lines of a stack trace are shown.
-const firstFrames = 2
-
 // lastLinesOf returns the last lines of a log, without empty lines. It shortens stack traces, so
 // that the reason for a crash is among these lines. A frame is an indented line, or, as Go prints
 // it, a line followed by exactly one indented line.
@@ -55,10 +52,10 @@ func lastLinesOf(lines []string) (last []string) {
 			frameLines = 0
 		}
 		switch {
-		case frameLines <= firstFrames && line != "":
+		case frameLines <= cause.FirstFrames && line != "":
 			last = append(last, line)
-		case frameLines == firstFrames+1:
-			last = append(last, "\t…")
+		case frameLines == cause.FirstFrames+1:
+			last = append(last, cause.OmittedFrames)
 		}
 	}
 	return withReason(last[max(0, len(last)-lastLines):], lines)
