@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -30,8 +32,8 @@ const (
 	plannedLoad = 1.2
 )
 
-// loadGauge measures how busy the CPUs are that runs can use: those of the machine, and the share
-// of them that each CPU quota allows. It also measures the memory that is left.
+// loadGauge measures how busy the CPUs are that runs can use: those of the affinity mask, and the
+// share of them that each CPU quota allows. It also measures the memory that is left.
 type loadGauge struct {
 	cpus   float64
 	quotas []cgroup.Quota
@@ -162,12 +164,23 @@ func capacityFor(runs int, busy, idle float64) int {
 	return runs
 }
 
-// readCPUTimes reads the seconds of all CPUs since the machine started. If the system does not
-// provide them, they are zero, and any number of runs fits.
-func readCPUTimes() (t cpuTimes) {
-	all, _ := cpu.Times(false) // one sum, or none
+// readCPUTimes reads the seconds of this process's CPUs since the machine started. If the system
+// does not provide them, they are zero, and any number of runs fits.
+func readCPUTimes() cpuTimes {
+	all, _ := cpu.Times(true)
+	return sumCPUTimes(all, allowedCPUs())
+}
+
+// sumCPUTimes adds up the times of the allowed CPUs, or of all if allowed is nil.
+func sumCPUTimes(all []cpu.TimesStat, allowed []int) (t cpuTimes) {
+	// LXCFS shows a container only its own CPUs, and numbers them from 0.
+	wantsAll := allowed == nil || len(all) <= len(allowed)
 	for _, c := range all {
-		t = cpuTimes{c.User + c.Nice + c.System + c.Irq + c.Softirq + c.Steal, c.Idle + c.Iowait}
+		n, _ := strconv.Atoi(strings.TrimPrefix(c.CPU, "cpu")) // Linux names them so
+		if wantsAll || slices.Contains(allowed, n) {
+			t.busy += c.User + c.Nice + c.System + c.Irq + c.Softirq + c.Steal
+			t.idle += c.Idle + c.Iowait
+		}
 	}
 	return t
 }
