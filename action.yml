@@ -23,8 +23,9 @@ inputs:
     description: The runs directory.
     default: raftcheck-runs # not store, which in the repository of a store may hold its sources
   name:
-    description: Names the cache and the artifact. Each night in a repository needs its own name.
-    default: ${{ github.job }}
+    description: >-
+      Names the cache and the artifact. Each night in a repository needs its own name. The default
+      is the ID of the job, and for a night without shards also the suite file and the matrix index.
   retention-days:
     description: The number of days for which GitHub keeps the artifact with the reports.
     default: "14"
@@ -47,15 +48,41 @@ runs:
         ACTION_REF: ${{ github.action_ref }}
       run: exec "$GITHUB_ACTION_PATH/.ci/action" install
 
+    - name: Choose a name
+      id: name
+      shell: bash
+      env:
+        INPUT_NAME: ${{ inputs.name }}
+        INPUT_SUITE: ${{ inputs.suite }}
+        INPUT_SHARD: ${{ inputs.shard }}
+        INPUT_MERGE: ${{ inputs.merge }}
+        JOB_INDEX: ${{ strategy.job-index }}
+      run: exec "$GITHUB_ACTION_PATH/.ci/action" name
+
     - name: Restore earlier nights
       id: restore
       if: inputs.old == ''
       uses: actions/cache/restore@v5
       with:
         path: ${{ inputs.runs-dir }}
-        key: "raftcheck:${{ inputs.merge || inputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}"
-        restore-keys: "raftcheck:${{ inputs.merge || inputs.name }}:"
+        key: "raftcheck:${{ steps.name.outputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}"
+        # The second key finds the nights that were saved when the default name was the job's ID.
+        restore-keys: |
+          raftcheck:${{ steps.name.outputs.name }}:
+          raftcheck:${{ inputs.merge || inputs.name || github.job }}:
         lookup-only: ${{ inputs.merge != '' }} # the shards bring the files
+
+    - name: Recover the last night from its artifact
+      id: recover
+      if: inputs.suite != ''
+      shell: bash
+      env:
+        NAME: ${{ steps.name.outputs.name }}
+        INPUT_ARGS: ${{ inputs.args }}
+        INPUT_RUNS_DIR: ${{ inputs.runs-dir }}
+        TOKEN: ${{ github.token }}
+        DEFAULT_BRANCH: ${{ github.event.repository.default_branch }}
+      run: exec "$GITHUB_ACTION_PATH/.ci/action" recover
 
     - name: Download the shards
       if: inputs.merge != ''
@@ -81,6 +108,7 @@ runs:
         INPUT_CLOSE: ${{ inputs.close }}
         INPUT_REASON: ${{ inputs.reason }}
         RESTORED_KEY: ${{ steps.restore.outputs.cache-matched-key }}
+        RAFTCHECK_EARLIER_NIGHTS: ${{ steps.recover.outputs.earlier-nights }}
       run: exec "$GITHUB_ACTION_PATH/.ci/action" run
 
     # A cancelled run may have left faults in a running cluster, and the runner is about to lose the
@@ -96,7 +124,7 @@ runs:
       uses: actions/cache/save@v5
       with:
         path: ${{ inputs.runs-dir }}
-        key: "raftcheck:${{ inputs.merge || inputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}"
+        key: "raftcheck:${{ steps.name.outputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}"
 
     # After a mistake in the arguments, the directory may still have the reports of the last night.
     - name: Collect tonight's reports
@@ -114,6 +142,6 @@ runs:
       if: always() && steps.collect.outputs.path
       uses: actions/upload-artifact@v7
       with:
-        name: raftcheck-${{ inputs.merge || inputs.name }}${{ steps.collect.outputs.suffix }}-${{ github.run_attempt }}
+        name: raftcheck-${{ steps.name.outputs.name }}${{ steps.collect.outputs.suffix }}-${{ github.run_attempt }}
         path: ${{ steps.collect.outputs.path }}
         retention-days: ${{ inputs.retention-days }}

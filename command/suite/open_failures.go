@@ -216,8 +216,7 @@ func (s *suite) loadOpenFailures() error {
 	}
 	isNew := !exists(f.path()) // its systems may have been renamed together with the file
 	if isNew && s.dir.lastErr == nil && s.dir.last == nil {
-		s.addNote("%s has no earlier night; if this is not the first, its open failures were lost",
-			filepath.ToSlash(s.opts.Out))
+		s.reportNoEarlierNight()
 	}
 	l, lost, err := f.open(s.dir.last,
 		func(p night.SavedPlan) bool { return isNew || s.searchOf(p.System) != nil })
@@ -232,6 +231,23 @@ func (s *suite) loadOpenFailures() error {
 			"checked for them", f.damagedPath())
 	}
 	return nil
+}
+
+// earlierNightsVariable is "true" if the CI job knows that this night is not the first. A machine
+// that has lost all state cannot tell that by itself.
+const earlierNightsVariable = "RAFTCHECK_EARLIER_NIGHTS"
+
+// reportNoEarlierNight handles an output directory without the state of an earlier night.
+func (s *suite) reportNoEarlierNight() {
+	out := filepath.ToSlash(s.opts.Out)
+	if os.Getenv(earlierNightsVariable) != "true" {
+		s.addNote("%s has no earlier night; if this is not the first, its open failures were lost", out)
+		return
+	}
+	s.summary.Lost = fmt.Sprintf("open failures may be lost: this job has run before, but %s has no "+
+		"earlier night. To recover, restore %s and %s/ from the last night's artifact. If there was "+
+		"no such night, or it had no open failure, the next night can be valid", out,
+		resultfiles.SuiteFile, openFolder)
 }
 
 // reviewPlans gives each open failure the command that closes it, and blocks the plans of systems

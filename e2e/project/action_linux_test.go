@@ -336,3 +336,49 @@ func TestActionUploadsOnlyTheReportsAndTheirRuns(t *testing.T) {
 		}
 	}
 }
+
+// outputsOf runs a step that must succeed, and returns its outputs.
+func outputsOf(t *testing.T, step *exec.Cmd) string {
+	t.Helper()
+	if out, err := step.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	outputs, _ := os.ReadFile(filepath.Join(step.Dir, "outputs")) // a step may have none
+	return strings.TrimSpace(string(outputs))
+}
+
+func TestNightsOfOneJobHaveTheirOwnNames(t *testing.T) {
+	for want, inputs := range map[string]map[string]string{
+		"name=night.ci-a-b.yaml.2": {"suite": "ci/a:b.yaml"},
+		"name=mine":                {"suite": "a", "name": "mine"},
+		"name=night":               {"suite": "a", "shard": "1/2"},
+		"name=shards":              {"merge": "shards"},
+	} {
+		step := actionStepWithID(t, "name", "", inputs)
+		step.Env = append(step.Env, "GITHUB_JOB=night", "JOB_INDEX=2")
+		if got := outputsOf(t, step); got != want {
+			t.Errorf("%v: got %q, want %q", inputs, got, want)
+		}
+	}
+}
+
+func TestActionSaysWhetherNightsAreMissing(t *testing.T) {
+	const asksForState = `[[ $* == *" raftcheck-a suite $PWD/r/suite" ]] && echo true`
+	for _, c := range []struct{ why, file, restorer, runNumber, want string }{
+		{"the cache has them", "r/suite/open/a", "echo true", "5", ""},
+		{"it has not", "r/other", asksForState, "1", "earlier-nights=true"},
+		{"only tags have run", "r/other", "echo false", "5", "earlier-nights=false"},
+		{"GitHub refuses", "r/other", "false", "5", "earlier-nights=true"},
+		{"it refuses the first run", "r/other", "false", "1", "earlier-nights=false"},
+	} {
+		step := actionStepWithID(t, "recover", "", map[string]string{"runs-dir": "r"})
+		step.Env = append(step.Env, "NAME=a", "GITHUB_RUN_NUMBER="+c.runNumber,
+			"BASH_FUNC_go%%=() { "+c.restorer+"; }")
+		if err := os.CopyFS(step.Dir, fstest.MapFS{c.file: {}}); err != nil {
+			t.Fatal(err)
+		}
+		if got := outputsOf(t, step); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.why, got, c.want)
+		}
+	}
+}

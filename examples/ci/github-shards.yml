@@ -6,7 +6,7 @@ on:
     inputs:
       close: {description: An open failure to close before the night}
       reason: {description: Why it is closed}
-permissions: {contents: read}
+permissions: {contents: read, actions: read}   # the last artifact replaces an evicted cache
 concurrency: raftcheck-night-${{ github.ref }}   # of two nights at once, the next would know only one
 jobs:
   night:

@@ -15,7 +15,7 @@ on:
     inputs:
       close: {description: An open failure to close before the night}
       reason: {description: Why it is closed}
-permissions: {contents: read}
+permissions: {contents: read, actions: read}   # the last artifact replaces an evicted cache
 jobs:
   night:
     if: github.event_name != 'push'

@@ -28,6 +28,8 @@ raftcheck:
   extends: .raftcheck
   rules: [{if: $CI_PIPELINE_SOURCE == "schedule" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH}]
   parallel: 4
+  variables:              # a night without the cache is UNKNOWN, since it has lost the open failures
+    RAFTCHECK_EARLIER_NIGHTS: "true"   # so is the very first night
   timeout: 80m            # more than the budget; the default is one hour
   cache: {key: raftcheck, paths: [store/suite/suite.json, store/suite/open/], policy: pull}
   script:
