@@ -140,9 +140,7 @@ func (w logWorkload) Do(ctx context.Context, conn sut.Conn, op history.Op) histo
 		if json.Unmarshal(op.Value, &argument) != nil || argument.From == nil {
 			ctx, silent := exchange.WithReadToEnd(ctx)
 			entries, err := w.readWhole(ctx, client, op.Key)
-			if *silent {
-				op.Extra = map[string]json.RawMessage{payload.SilentEnd: payload.JSON(true)}
-			}
+			op.SilentEnd = *silent
 			return Complete(op, true, entries, err)
 		}
 		entries, err := w.readPage(ctx, client, op.Key, *argument.From)

@@ -112,6 +112,8 @@ func (d *decoder) decodeField(op *Op, name string, raw []byte) error {
 		return json.Unmarshal(raw, &op.Redirects)
 	case "from_read":
 		return json.Unmarshal(raw, &op.FromRead)
+	case "silent_end":
+		return json.Unmarshal(raw, &op.SilentEnd)
 	case "value":
 		op.Value = d.copyValue(raw)
 	case "f", "key", "node", "error":

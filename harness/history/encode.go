@@ -67,6 +67,9 @@ func appendOp(b []byte, op *Op) ([]byte, error) {
 	if op.FromRead {
 		b = append(b, `,"from_read":true`...)
 	}
+	if op.SilentEnd {
+		b = append(b, `,"silent_end":true`...)
+	}
 	b = appendField(b, `,"error":`, op.Error)
 	if len(op.Extra) > 0 {
 		var err error

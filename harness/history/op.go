@@ -156,6 +156,9 @@ type Op struct {
 	// first reads and finds another value. The response is only as strong as the store's reads.
 	// On a Fail, it says that a read-only standby responded, and that Value is its result.
 	FromRead bool `json:"from_read,omitempty"`
+	// SilentEnd, on a read of a whole log, says that the read ended because the store sent nothing
+	// more in time. The log may have further messages.
+	SilentEnd bool `json:"silent_end,omitempty"`
 	// Error says why the operation ended in Fail or Info.
 	Error string `json:"error,omitempty"`
 	// Extra has the fields that this version does not know. They are written as they were read.

@@ -43,7 +43,7 @@ const (
 	hasVersion = 0x10
 	hasError   = 0x20
 	hasValue   = 0x40
-	hasExtras  = 0x80 // Extra, Group, ServedBy, Redirects or FromRead
+	hasExtras  = 0x80 // Extra, Group, ServedBy, Redirects, FromRead or SilentEnd
 )
 
 // List returns a list of these operations.
@@ -107,7 +107,8 @@ func (o *Ops) pack(b []byte, op *Op) []byte {
 	if op.Error != "" {
 		flags |= hasError
 	}
-	if op.Extra != nil || op.Group != "" || op.ServedBy != "" || op.FromRead || len(op.Redirects) > 0 {
+	if op.Extra != nil || op.Group != "" || op.ServedBy != "" || op.FromRead || op.SilentEnd ||
+		len(op.Redirects) > 0 {
 		flags |= hasExtras
 	}
 	b = binary.LittleEndian.AppendUint64(append(b, flags), uint64(op.Time))
@@ -126,10 +127,13 @@ func (o *Ops) pack(b []byte, op *Op) []byte {
 	}
 	if flags&hasExtras != 0 {
 		b = binary.AppendUvarint(b, o.strings.idOf(op.Group))
-		// ServedBy and FromRead share one varint, with FromRead in the lowest bit.
-		origin := o.strings.idOf(op.ServedBy) << 1
+		// ServedBy shares one varint with SilentEnd and FromRead, which have the lowest bits.
+		origin := o.strings.idOf(op.ServedBy) << 2
 		if op.FromRead {
 			origin |= 1
+		}
+		if op.SilentEnd {
+			origin |= 2
 		}
 		b = binary.AppendUvarint(binary.AppendUvarint(b, origin), uint64(len(op.Redirects)))
 		for _, r := range op.Redirects {
@@ -183,7 +187,7 @@ func (o *Ops) unpackOptional(op *Op, flags byte, p *packedReader) {
 	if flags&hasExtras != 0 {
 		op.Group = o.strings.byID[p.uvarint()]
 		origin := p.uvarint()
-		op.ServedBy, op.FromRead = o.strings.byID[origin>>1], origin&1 != 0
+		op.ServedBy, op.SilentEnd, op.FromRead = o.strings.byID[origin>>2], origin&2 != 0, origin&1 != 0
 		op.Extra = o.extra[int(op.Index)]
 		for range p.uvarint() {
 			all := o.strings.byID

@@ -12,7 +12,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/findingtest"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // call is an operation of a test. Times are in seconds, and an empty argument is none.
@@ -89,9 +88,7 @@ func TestSilenceProvesNoLoss(t *testing.T) {
 	} {
 		h := &history.History{Complete: true}
 		for op := range historyOf(parse(twoAppends + "n1 final - ok " + returned)).Ops.All() {
-			if op.F == "read" && op.Type == history.Ok {
-				op.Extra = map[string]json.RawMessage{payload.SilentEnd: []byte("true")}
-			}
+			op.SilentEnd = op.F == "read" && op.Type == history.Ok
 			h.Ops.Append(op)
 		}
 		if v := judge(t, &check.Input{History: h}, Checker); v.Validity != want {

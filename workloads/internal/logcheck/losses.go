@@ -8,7 +8,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
-	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // finalRound is the last round of final reads.
@@ -47,7 +46,7 @@ func (l *logHistory) checkLosses(final finalRound) (found bool) {
 func (l *logHistory) compareFinal(r *read, isEarly bool) finalRead {
 	final := finalRead{read: r, offsets: map[*message][]int64{}}
 	began := l.ev.Calls[r.call].From
-	endedInSilence := l.ev.History.Completion(&l.ev.Calls[r.call]).Extra[payload.SilentEnd] != nil
+	endedInSilence := l.ev.History.Completion(&l.ev.Calls[r.call]).SilentEnd
 	for _, p := range r.places {
 		final.offsets[p.message] = append(final.offsets[p.message], p.offset)
 	}

@@ -19,10 +19,6 @@ type LogRead struct {
 	From *int64 `json:"from"`
 }
 
-// SilentEnd is the extra field of a read of a whole log that ended because the store sent nothing
-// more in time.
-const SilentEnd = "silent_end"
-
 // LogEntry is a message that a read of a log returned. In JSON it is the list [offset, message].
 type LogEntry struct {
 	Offset  int64
