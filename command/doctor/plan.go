@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
@@ -25,6 +26,7 @@ const (
 
 	// The steps of the plan belong to scenarios, so that each waits until the cluster has recovered.
 	adminScenario, failoverScenario, restartScenario = "admin", "failover", "restart"
+	compareScenario                                  = "compare"
 )
 
 // Doctor's run waives outageCheckers, since their limits depend on keys that it has yet to measure.
@@ -75,6 +77,28 @@ func adminSteps(s *run.Spec) (steps []nemesis.Step) {
 		}
 	}
 	return steps
+}
+
+// comparingSteps returns the step across which the store's own reads are compared, without which
+// the run would have no verdict. It relies only on the faults and roles that the others use.
+func comparingSteps(s *run.Spec, others []nemesis.Step) []nemesis.Step {
+	if s.Workload == nil || s.Workload.Name() != api.Workload {
+		return nil
+	}
+	step := nemesis.Step{Fault: faultname.Kill, Target: "n1", For: time.Second / 2,
+		Scenario: compareScenario, Checkpoint: string(api.Around)}
+	for _, other := range others {
+		if other.Target == nemesis.Leader {
+			step.Target = nemesis.Follower
+		}
+		if other.Fault == faultname.PartitionLeader {
+			step.Fault = faultname.PartitionMajority
+		}
+	}
+	if slices.Contains(s.Capabilities.Without, step.Fault) {
+		return nil
+	}
+	return []nemesis.Step{step}
 }
 
 // plan returns the settings and the plan of a run with these steps. The run measures outages, but

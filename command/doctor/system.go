@@ -17,7 +17,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/observe/exchange"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/harness/timing"
@@ -104,6 +103,7 @@ func (opts Options) shortRun(
 		return opts.run(ctx, q)
 	}
 	runWith := func(steps []nemesis.Step) *SystemCheck {
+		steps = append(comparingSteps(&q.Spec, steps), steps...)
 		q, err := env.Request(plan(opts.Config, &q.Spec, steps, nodesDiffer))
 		if err != nil {
 			return &SystemCheck{Result: run.Result{Failure: err}}
@@ -245,8 +245,6 @@ func (sc *SystemCheck) WritePromises(w io.Writer) {
 	for _, row := range sc.Report.Properties {
 		if slices.Contains(outageCheckers, row.Checker) && sc.spec.Rights().CreatesNodes {
 			row.Validity, row.Reason = check.NotObservable, "doctor only measures outages"
-		} else if row.Code == api.NotTwoStates { // this run cuts off no follower
-			row.Validity, row.Reason = check.NotObservable, row.Code
 		}
 		if row.Validity != check.NotObservable {
 			fmt.Fprintln(w, terminal.Sanitize(fmt.Sprintf("  %-8s %s", row.Validity, row.Property)))
