@@ -44,6 +44,9 @@ func (f finding) IsIndependent() bool { return f.leads != nil && f.leads.Follows
 func (f shownFailure) Effects() string {
 	var titles []string
 	for _, e := range f.effects {
+		if e.Request != "" {
+			e.Title += ": " + e.Request
+		}
 		titles = append(titles, e.Title)
 	}
 	return strings.Join(titles, "; ")

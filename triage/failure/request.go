@@ -80,10 +80,10 @@ func (r *Run) tally() (tally api.Tally) {
 // whyGap says why a run has not compared all responses that may have shown the failure, or returns
 // "". Responses that agreed before a fault, or before a write, say nothing of those after it.
 func (t *Target) whyGap(r Run) string {
-	name, differs := t.request()
+	name, _ := t.request()
 	scope, _ := t.scopeIn(r)
 	for _, read := range r.tally().Reads {
-		if read.Name == name && differs && t.ownChecker() == "" {
+		if read.Name == name && t.ownChecker() == "" {
 			scope.Gap = read.Gap
 		}
 	}

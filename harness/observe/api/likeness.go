@@ -30,9 +30,9 @@ type Unlike struct {
 	Masks Masks
 }
 
-// Compare compares two responses to one request, except for the masked places. If aMayAdd is set, a
-// may have fields that b lacks.
-func (l *Likeness) Compare(a, b Result, masks Masks, aMayAdd bool) Unlike {
+// Compare compares two responses to one request, except for the masked places. A response that has
+// come through a follower may have fields that the other lacks.
+func (l *Likeness) Compare(a, b Result, masks Masks, aViaFollower, bViaFollower bool) Unlike {
 	status, body := Field{statusField{}}, Place{Part: Shape}
 	switch {
 	case a.Refused != b.Refused && masks[Place{Part: Outcome}] != "":
@@ -52,8 +52,11 @@ func (l *Likeness) Compare(a, b Result, masks Masks, aMayAdd bool) Unlike {
 		e.sent = append(e.sent, Text(arg))
 	}
 	x, y, own := l.prepare(a, b, e)
-	if aMayAdd {
+	if aViaFollower {
 		dropExtraFields(x, y)
+	}
+	if bViaFollower {
+		dropExtraFields(y, x)
 	}
 	found := l.compareValues(x, y, masks, own)
 	found.Masks = own

@@ -143,6 +143,18 @@ func (a *Analysis) Next() (_ Plan, isNeeded bool) {
 	return plans[0], true
 }
 
+// wasAlwaysDeclined reports whether a follower refused a write in each run that sent it to one.
+func (a *Analysis) wasAlwaysDeclined(s Step) (wasDeclined bool) {
+	for _, r := range a.runs {
+		if reply := r.Replies[s.Op]; reply != nil {
+			if wasDeclined = reply.WasDeclined; !wasDeclined {
+				return false
+			}
+		}
+	}
+	return wasDeclined
+}
+
 // failed returns the runs that have failed.
 func (a *Analysis) failed() []*comparedRun {
 	return slices.DeleteFunc(slices.Clone(a.runs), func(r *comparedRun) bool { return !r.HasFailed })
@@ -153,6 +165,9 @@ func (a *Analysis) failed() []*comparedRun {
 func (a *Analysis) untried() (plans []Plan, doubt Gap) {
 	best := a.best()
 	switch {
+	case len(a.runs) == 1 && slices.ContainsFunc(a.Steps, a.wasAlwaysDeclined): // perhaps by chance
+		early, _ := a.experiments(best, false)
+		return early, Gap{}
 	case !best.differs() && !best.HasFailed:
 		return nil, Gap{}
 	case !best.differs():

@@ -181,16 +181,12 @@ func (e *execution) send(ctx context.Context, s *Step) (differs bool, _ error) {
 		result, _ := api.ResultOf(&done)
 		reply.WasDeclined = done.Type == history.Ok && result.Refused
 	}
-	asksLeader := done.Type == history.Fail || reply.WasDeclined
-	if asksLeader {
+	if done.Type == history.Fail || reply.WasDeclined {
 		done = e.store.Send(ctx, op, false)
 	}
 	result, _ := api.ResultOf(&done)
 	reply.Response, reply.Captured = result.Limit(api.MaxCheckpointBody), result.Captured
 	reply.Stated = nil // only the history has to keep promises
-	if !asksLeader {   // a follower is no model for the body
-		reply.Response = reply.Limit(0)
-	}
 	if done.Type != history.Ok {
 		reply.Error = cmp.Or(done.Error, "no response")
 		if s.Kind != Open && s.Kind != Lookup {

@@ -79,7 +79,7 @@ func (k known) compare(l *api.Likeness, s *Step, calm api.Result) api.Unlike {
 	if s.Kind == Lookup || s.Kind == Open || s.ViaFollower && s.Refused && calm.Refused {
 		return api.Unlike{}
 	}
-	found := l.Compare(s.Result, calm, k.masks[s.Name], s.ViaFollower)
+	found := l.Compare(s.Result, calm, k.masks[s.Name], s.ViaFollower, s.Declined != nil)
 	if !isConsistent && found.Fields == nil {
 		return api.Unlike{Fields: []string{IDField}, A: string(s.Body), B: string(calm.Body)}
 	}
@@ -107,7 +107,8 @@ func (a *Analysis) Result() Result {
 			continue
 		}
 		c := a.cell(best, i, cmp.Or(res.Rest.Reason, TooFewRuns))
-		if c.NotCompared == "" && i < best.reach && best.Replies[s.Op].WasDeclined {
+		if c.NotCompared == "" && i < best.reach && a.wasAlwaysDeclined(*s) &&
+			!slices.Contains(a.variation.byChance(), s.Name) {
 			res.Declined = append(res.Declined, s)
 		}
 		res.Cells = append(res.Cells, c)
