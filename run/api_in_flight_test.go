@@ -99,7 +99,7 @@ func TestForwardedReadsMustAgreeWithTheLeader(t *testing.T) {
 	}
 }
 
-func TestAReferenceRunEndsBeforeNodesDiffer(t *testing.T) {
+func TestAReferenceRunGoesOnAfterNodesDiffer(t *testing.T) {
 	res := runFixedPlan(t, wrongIf("version", func(s *listStore, c listCall) bool {
 		return c.node == "n3" && s.had("partition-leader leader")
 	}, "lost", nil))
@@ -108,7 +108,12 @@ func TestAReferenceRunEndsBeforeNodesDiffer(t *testing.T) {
 		t.Fatal(err)
 	}
 	script, err := apicheck.Script(h)
-	if err != nil || len(script.Steps) == 0 || !strings.Contains(script.Cut, "responses to version") {
-		t.Errorf("got %d steps, the cut %q and the error %v", len(script.Steps), script.Cut, err)
+	if err != nil || len(script.Steps) == 0 || script.Cut.Reason != "" {
+		t.Fatalf("got %d steps, the cut %q and the error %v", len(script.Steps), script.Cut, err)
+	}
+	if first, last := script.Steps[0], script.Steps[len(script.Steps)-1]; first.Diverged != "" ||
+		last.Diverged != "version" {
+		t.Errorf("got %q and %q, want only the last step to depend on the read version", first.Diverged,
+			last.Diverged)
 	}
 }

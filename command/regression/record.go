@@ -48,7 +48,12 @@ func (t *Test) remember(r record, store string) error {
 // recall applies the record in the runs directory to a prepared test, if there is one.
 func (t *Test) recall(store string) error {
 	steps, _ := t.stepsSetting.MarshalJSON() // it was decoded before
-	t.digest = sha256.Sum256(fmt.Appendf(steps, "%s %s %v", t.Path, t.Target.Name, t.Target.Compared))
+	var compared any
+	if c := t.Target.Compared; c != nil { // saved records are named after exactly this text
+		compared = fmt.Sprintf("&{%v %v %v %v %v %v}", c.Nodes, c.Across, c.Refused, c.Rules, c.Promise,
+			c.Fields)
+	}
+	t.digest = sha256.Sum256(fmt.Appendf(steps, "%s %s %v", t.Path, t.Target.Name, compared))
 	var r record
 	err := output.ReadState(t.recordPath(store), &r)
 	t.apply(r)
@@ -68,6 +73,7 @@ func (t *Test) accept(r failure.Run, store string) error {
 	if now := t.Target.ComparisonIn(r); now != nil {
 		then := cmp.Or(t.Target.Compared, &failure.Comparison{})
 		now.Across, now.Fields = now.Across && (then.Across || now.Nodes < 2), then.Fields
+		now.Shown = t.Target.ComparedIn(r, then.Shown)
 		accepted.Compared = now
 	}
 	original, err := yamldoc.ReadText(t.Path)
@@ -123,7 +129,7 @@ func entriesOf(c *failure.Comparison, old yamldoc.Value) [][2]string {
 	}
 	all := [][2]string{{"nodes", strconv.Itoa(c.Nodes)}, {"across", strconv.FormatBool(c.Across)},
 		{"refused", strconv.FormatBool(c.Refused)}, {"fields", listOf(c.Fields)},
-		{"ignore", listOf(c.Ignore)}, {"unordered", listOf(c.Unordered)},
+		{"shown", listOf(c.Shown)}, {"ignore", listOf(c.Ignore)}, {"unordered", listOf(c.Unordered)},
 		{"promise", strconv.Quote(c.Promise)}}
 	return slices.DeleteFunc(all, func(entry [2]string) bool {
 		return slices.Contains([]string{"false", "[]", `""`}, entry[1]) && !old.Has(entry[0])

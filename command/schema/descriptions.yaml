@@ -446,6 +446,7 @@ Comparison:
   unordered: The lists that had no order.
   promise: The path or the expression of the promise that was broken.
   fields: The fields that differed. A new rule that cannot hide them is harmless.
+  shown: Those of the fields that right responses had too. A run without them does not pass.
 regressionFile:
   failure: The name of the failure that the file guards against.
   checkers: The checkers that found the failure. A run passes only if they say valid.

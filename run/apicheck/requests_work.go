@@ -38,6 +38,9 @@ func (RequestsWork) Check(_ context.Context, in *check.Input) check.Result {
 	}
 	t.addStoppedReads(&res)
 	tally := t.tally()
+	for i, read := range tally.Reads {
+		tally.Reads[i].Fields = t.shownFields(read.Name)
+	}
 	res.Details, _ = json.Marshal(tally) // it has only strings and numbers
 	var neverSent, neverAccepted []string
 	for _, w := range tally.Writes {

@@ -208,6 +208,22 @@ func (t *table) tally() (sum api.Tally) {
 	return sum
 }
 
+// shownFields returns [api.ReadTally.Fields]. Later responses may have a field only by the bug.
+func (t *table) shownFields(name string) (fields []string) {
+	for _, r := range t.rows() {
+		if r.Name != name || r.doubt != "" {
+			continue
+		}
+		if !r.Across.Differs() {
+			fields = collect.Distinct(append(fields, t.comparer.CommonFields(r.Responses())...))
+		}
+		if len(r.Fields()) > 0 {
+			break
+		}
+	}
+	return fields
+}
+
 // gapOf returns [api.ReadTally.Gap]. It is no gap that a read had nothing to show or to lose.
 func (t *table) gapOf(name string) api.Reason {
 	faults := t.in.History.Faults()

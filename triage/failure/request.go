@@ -24,6 +24,8 @@ type Comparison struct {
 	Promise string `json:"promise,omitempty"`
 	// Fields are those in which the responses differed. Without any, it may have been any field.
 	Fields []string `json:"fields"`
+	// Shown are those of Fields that right responses had too, so that a fixed build must have them.
+	Shown []string `json:"shown,omitempty"`
 }
 
 // request returns the name of the store's own request that the failure is about, or "". differs
@@ -49,14 +51,34 @@ func (t *Target) ownChecker() string {
 	return ""
 }
 
-// scopeIn returns what the failure's own checker has checked of its request.
+// scopeIn returns what a run has checked of the request of the failure. isChecked is false if the
+// failure's own checker has checked nothing of it.
 func (t *Target) scopeIn(r Run) (_ api.Scope, isChecked bool) {
+	if t.ownChecker() == "" {
+		name, _ := t.request()
+		for _, read := range r.tally().Reads {
+			if read.Name == name {
+				return api.Scope{Fields: read.Fields, Gap: read.Gap}, true
+			}
+		}
+		return api.Scope{}, true
+	}
 	var checked api.Checked
 	if result := r.resultOf(t.ownChecker()); result != nil {
 		_ = json.Unmarshal(result.Details, &checked) // it has none if it has checked nothing
 	}
 	scope, isChecked := checked[class.Class(t.Name.Kind)][t.Name.Message]
 	return scope, isChecked
+}
+
+// ComparedIn returns those of some fields of the failure's request that a run has compared.
+func (t *Target) ComparedIn(r Run, fields []string) []string {
+	scope, _ := t.scopeIn(r)
+	return slices.DeleteFunc(slices.Clone(fields), func(field string) bool {
+		return !slices.ContainsFunc(scope.Fields, func(other string) bool {
+			return api.Path(field).MatchesField(other) || api.Path(other).MatchesField(field)
+		})
+	})
 }
 
 // checkedIn is [Target.ComparisonIn] for a failure with its own checker. The responses of one node
@@ -82,11 +104,6 @@ func (r *Run) tally() (tally api.Tally) {
 func (t *Target) whyGap(r Run) string {
 	name, _ := t.request()
 	scope, _ := t.scopeIn(r)
-	for _, read := range r.tally().Reads {
-		if read.Name == name && t.ownChecker() == "" {
-			scope.Gap = read.Gap
-		}
-	}
 	if scope.Gap == "" {
 		return ""
 	}
@@ -133,6 +150,9 @@ func (t *Target) narrowComparison(r Run) {
 	now := t.ComparisonIn(r)
 	if _, differs := t.request(); !differs || now == nil {
 		return
+	}
+	if shown := t.ComparedIn(r, now.Fields); len(shown) > 0 {
+		now.Shown = shown
 	}
 	if then := t.Compared; then != nil {
 		now.Nodes, now.Across = min(now.Nodes, then.Nodes), now.Across && then.Across
@@ -200,43 +220,35 @@ func (t *Target) whyComparedLess(r Run) string {
 	case then.Across && !now.Across:
 		return "the read " + name + " was not compared across a fault, as it was when the failure showed"
 	}
+	return t.whyHidden(r, then, now)
+}
+
+// whyHidden says what may hide the fields that differed, or returns "".
+func (t *Target) whyHidden(r Run, then, now *Comparison) string {
+	name, _ := t.request()
+	compared := t.ComparedIn(r, then.Fields)
 	mayHide := func(path api.Path) bool {
+		if t.ownChecker() == api.SameAsReference { // a field that is gone may have moved under any mask
+			return len(compared) < max(len(then.Fields), 1)
+		}
 		return len(then.Fields) == 0 || slices.ContainsFunc(then.Fields, path.Overlaps)
 	}
-	if t.ownChecker() == api.SameAsReference {
-		scope, _ := t.scopeIn(r)
-		return then.whyMasked(name, scope.Fields, now.Ignore)
+	isNew := func(then []api.Path) func(api.Path) bool {
+		return func(path api.Path) bool { return mayHide(path) && !slices.Contains(then, path) }
 	}
-	return cmp.Or(whyHidden(name, "ignore", then.Ignore, now.Ignore, mayHide),
-		whyHidden(name, "unordered", then.Unordered, now.Unordered, mayHide))
-}
-
-// whyHidden names a path that was added under a key and may hide the difference, or returns "".
-func whyHidden(request, key string, then, now []api.Path, mayHide func(api.Path) bool) string {
-	for _, path := range now {
-		if mayHide(path) && !slices.Contains(then, path) {
-			return fmt.Sprintf("the request %s now has %q under %s, which may hide the failure", request,
-				path, key)
+	const hides = "the request %s now has %q under %s, which may hide the failure"
+	if i := slices.IndexFunc(now.Ignore, isNew(then.Ignore)); i >= 0 {
+		if t.ownChecker() == api.SameAsReference {
+			return fmt.Sprintf(hides, name, now.Ignore[i], "ignore or under a mask")
 		}
+		return fmt.Sprintf(hides, name, now.Ignore[i], "ignore")
 	}
-	return ""
-}
-
-// whyMasked is [whyHidden] for reference runs, which have compared some fields and left out others.
-// A field that they have not compared may have moved, so any new rule or mask may hide it.
-func (c *Comparison) whyMasked(request string, compared []string, leftOut []api.Path) string {
-	isMissing := func(field string) bool {
-		return !slices.ContainsFunc(compared, func(other string) bool {
-			return api.Path(field).MatchesField(other) || api.Path(other).MatchesField(field)
-		})
+	if i := slices.IndexFunc(now.Unordered, isNew(then.Unordered)); i >= 0 {
+		return fmt.Sprintf(hides, name, now.Unordered[i], "unordered")
 	}
-	if len(c.Fields) > 0 && !slices.ContainsFunc(c.Fields, isMissing) {
-		return ""
-	}
-	for _, path := range leftOut {
-		if !slices.Contains(c.Ignore, path) {
-			return fmt.Sprintf("%q of the request %s was not compared with a calm cluster, which may "+
-				"hide the failure", path, request)
+	for _, field := range then.Shown {
+		if !slices.Contains(compared, field) {
+			return fmt.Sprintf("the failure showed in %q, but no response to %s had that field", field, name)
 		}
 	}
 	return ""

@@ -126,21 +126,35 @@ func TestAPassNeedsTheReferenceOrThePromiseAsBefore(t *testing.T) {
 	}
 }
 
-func TestAMaskKeepsARunFromPassingUnlessTheFailingFieldWasCompared(t *testing.T) {
-	then := &Comparison{Fields: []string{"items.*.n"}, Rules: api.Rules{Ignore: []api.Path{"old"}}}
+func TestAPassMustHaveComparedTheFailingField(t *testing.T) {
+	runWith := func(fields []string, leftOut []api.Path, findings ...check.Finding) Run {
+		checked, result := api.Checked{}, check.Result{Checker: api.SameAsReference, Findings: findings}
+		checked.Add(class.UnlikeReference, "list",
+			api.Scope{Fields: fields, Rules: api.Rules{Ignore: leftOut}})
+		result.Details, _ = json.Marshal(checked)
+		if result.Validity = check.Valid; findings != nil {
+			result.Validity = check.Invalid
+		}
+		return NewRun(result.Validity, []check.Result{result}, nil, "")
+	}
+	n, none := []string{"items.*.n"}, []string{"items"}
 	for _, c := range []struct {
-		why      string
-		compared []string
-		leftOut  []api.Path
-		passes   bool
+		why       string
+		then, now []string
+		leftOut   []api.Path
+		passes    bool
 	}{
-		{"another field has a new mask", []string{"items.*.n"}, []api.Path{"items.*.time"}, true},
-		{"the field has moved into a masked one", []string{"items"}, []api.Path{"summary"}, false},
-		{"the body has grown too large", []string{api.StatusField}, []api.Path{"."}, false},
-		{"only the bug shows the field", []string{"items"}, []api.Path{"old"}, true},
+		{"another field has a new mask", n, n, []api.Path{"items.*.time"}, true},
+		{"the field is gone", n, none, nil, false},
+		{"the body has grown too large", n, []string{api.StatusField}, []api.Path{"."}, false},
+		{"only the bug shows the field", none, none, []api.Path{"old"}, true},
+		{"such a field may be under a new mask", none, none, []api.Path{"summary"}, false},
 	} {
-		if got := then.whyMasked("list", c.compared, c.leftOut); (got == "") != c.passes {
-			t.Errorf("%s: got the reason %q, want a pass: %v", c.why, got, c.passes)
+		target := TargetOf(runWith(c.then, []api.Path{"old"},
+			check.Finding{Class: string(class.UnlikeReference), Request: "list", Fields: n}),
+			cause.NewID(string(class.UnlikeReference), "list"))
+		if got, why := target.Observe(runWith(c.now, c.leftOut)); (got == Passed) != c.passes {
+			t.Errorf("%s: got %s (%s), want a pass: %v", c.why, got, why, c.passes)
 		}
 	}
 }

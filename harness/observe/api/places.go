@@ -26,8 +26,9 @@ const (
 	Shape
 	// Keys are the keys of a map.
 	Keys
-	// Status is the status, and Outcome whether it is a refusal. They have no path.
+	// Status is the status. It has no path.
 	Status
+	// Outcome is whether the response is a refusal. It has no path.
 	Outcome
 )
 
@@ -181,4 +182,19 @@ func (l *Likeness) strip(path string, value any, masks Masks) any {
 		}
 	}
 	return value
+}
+
+// CommonFields returns the fields at which all replies show something.
+func (c *Comparer) CommonFields(replies []Reply) (fields []string) {
+	l := &Likeness{words: c.words}
+	for i, reply := range replies {
+		var own []string
+		for _, at := range l.Places(reply.Response, nil) {
+			if i == 0 || slices.Contains(fields, at.Field()) {
+				own = append(own, at.Field())
+			}
+		}
+		fields = own
+	}
+	return fields
 }

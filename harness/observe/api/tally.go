@@ -33,6 +33,8 @@ type ReadTally struct {
 	// some may have forwarded it. Across says that responses were compared before and after a fault.
 	Nodes  int  `json:"nodes"`
 	Across bool `json:"across,omitempty"`
+	// Fields are those that all nodes have shown, up to the first difference.
+	Fields []string `json:"fields,omitempty"`
 	// Gap says why the nodes' responses were not compared at some checkpoint after a fault.
 	Gap Reason `json:"gap,omitempty"`
 	// Accepted says that a checkpoint got a response which was no refusal.
