@@ -301,3 +301,24 @@ func TestAReleasedNightDemandsNoEvidence(t *testing.T) {
 		t.Errorf("the stored night is %s, and the next %s", last.Judge(), next.Judge())
 	}
 }
+
+// The suite.json of 9411b744 is from a short night of examples/jobboard.yaml.
+func TestAReleasedNightKeepsItsEvidence(t *testing.T) {
+	r := release{commit: "9411b744"}
+	s, err := ReadSuite(r.path("suite.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var written bytes.Buffer
+	var old, current map[string]any
+	if err := errors.Join(s.WriteJSON(&written), json.Unmarshal(written.Bytes(), &current),
+		json.Unmarshal(r.read(t, "suite.json"), &old)); err != nil {
+		t.Fatal(err)
+	}
+	if lost := lostValues("", old, current); lost != nil {
+		t.Errorf("these values were lost: %q", lost)
+	}
+	if got := s.Requests(); len(got) != 19 || got[0].Evidence == 0 {
+		t.Errorf("got %+v, want the evidence of 11 writes and 8 reads", got)
+	}
+}

@@ -134,6 +134,8 @@ func (a *Analysis) rest(best *comparedRun) (_ Gap, undecided string) {
 		return Gap{ByChance, strings.Join(a.variation.byChance(), ", ")}, name
 	case len(failed) > 0:
 		return a.whyEnded(failed[len(failed)-1]), name
+	case !slices.ContainsFunc(a.runs, func(r *comparedRun) bool { return r.IsShifted }):
+		return Gap{TooFewRuns, "none had shifted clocks"}, name
 	}
 	return Gap{Reason: TooFewRuns}, name
 }
