@@ -74,7 +74,7 @@ func TestAvailabilityBehindALoadBalancer(t *testing.T) {
 
 func TestWhatALoadBalancerHides(t *testing.T) {
 	in := &Input{Promises: balancedHeader()}
-	if why := in.whyNotObservable(OneLeader{}); !strings.Contains(why, "load balancer") {
+	if why := in.whyNotObservable(OneLeader{}); !strings.Contains(string(why), "load balancer") {
 		t.Errorf("without endpoints: got the reason %q, want the load balancer", why)
 	}
 	for _, node := range in.Promises.Nodes {

@@ -68,9 +68,9 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		res = passiveAvailability(in, all)
 		res.Details = metrics
 	case limit == 0:
-		res.Validity, res.Summary = NotObservable, "not checked, since there is no limit"
-		res.Reason = fmt.Sprintf("no limit on outages was set: longest outage: %.3f s, at %s",
-			longest.Length().Seconds(), phrase.Time(longest.From))
+		res.Summary = "not checked, since there is no limit"
+		res.skip("no limit on outages was set", fmt.Sprintf(": longest outage: %.3f s, at %s",
+			longest.Length().Seconds(), phrase.Time(longest.From)))
 	case neverWrote && len(refused) > 0:
 		res.Validity, res.Reason = Unknown, "no write ever succeeded; "+outside.Remedy
 	case neverWrote:
@@ -84,7 +84,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		why := outageUndecided(&unproved[0])
 		res.Validity, res.Reason, res.Code = Unknown, why.Text, why.Code
 	case len(run.Requests) == 0 || alwaysExempt:
-		res.Validity, res.Reason = NotObservable, "no operation ran while a majority could communicate"
+		res.skip("no operation ran while a majority could communicate", "")
 	}
 	if len(res.Findings) > 0 {
 		res.Validity, res.Reason = Invalid, res.Findings[0].Summary()

@@ -215,7 +215,7 @@ func PromisesOf(hist *history.History) Promises {
 const OnlyLeader = topology.Leader
 
 // errSharded is the reason why checkers that assume a single Raft group skip a sharded store.
-var errSharded = errors.New("the store has several Raft groups, which this check cannot tell apart")
+var errSharded = errors.New(string(sharded))
 
 // finalVoters lists the nodes that vote when the run ends.
 func (in *Input) finalVoters() []string { return in.Promises.Kinds.Voting(in.finalMembers()) }

@@ -56,7 +56,7 @@ func checkServiceAfterHeals(in *Input) Result {
 		if why := d.whyUnproved(in); why == "" {
 			found = append(found, d.finding(in))
 		} else if !reported[d.class] {
-			notes = append(notes, d.describe()+"; not a finding, since "+why)
+			notes = append(notes, d.describe()+"; not a finding, since "+string(why))
 		}
 		reported[d.class] = true
 	}
@@ -166,8 +166,14 @@ func (d *decline) halves(part interval) (early, late servicelevel.Quality) {
 		d.requests.StartedIn(interval{From: middle, To: part.To}).Quality()
 }
 
+// doubtReason says why slow requests or elections prove no bug.
+type doubtReason string
+
+// notAlways is followed by how much worse the service must be.
+const notAlways doubtReason = "it was not always"
+
 // whyUnproved returns the reason why the decline does not prove a bug, or "" if it does.
-func (d *decline) whyUnproved(in *Input) string {
+func (d *decline) whyUnproved(in *Input) doubtReason {
 	t, watchTime := in.timeline(), timing.WatchTime(in.Promises.RecoveryLimit)
 	tail := interval{From: max(d.From, d.To-watchTime), To: d.To}
 	run := in.outages()
@@ -191,11 +197,11 @@ func (d *decline) whyUnproved(in *Input) string {
 		return "the errors depend on the arguments, and occurred before the first fault too. " +
 			outage.RefusalHint
 	case d.class == class.LowSuccessRate && d.doubt(in) != "":
-		return string(d.doubt(in))
+		return doubtReason(d.doubt(in))
 	case len(t.Elections(tail)) > 0:
 		return "the leader changed meanwhile"
 	case min(earlyRatio, lateRatio) < d.Severe:
-		return fmt.Sprintf("it was not always %.0f times worse", d.Severe)
+		return notAlways + doubtReason(fmt.Sprintf(" %.0f times worse", d.Severe))
 	case d.Length() < watchTime || len(d.requests) < timing.WatchWindows*servicelevel.MinSample:
 		return "it was not seen for long enough"
 	case lateRatio < earlyRatio/2:
@@ -216,7 +222,7 @@ func (d *decline) failsFast() bool {
 
 // whyBusy says why load may explain slow requests and elections in a period, or returns "". Load
 // may come from other programs, from a compaction or from a larger data set.
-func whyBusy(in *Input, period interval) string {
+func whyBusy(in *Input, period interval) doubtReason {
 	switch {
 	case !in.rights().SoleUser:
 		return "other clients may have kept the nodes busy"

@@ -28,7 +28,7 @@ func (OneLeader) Needs() Evidence { return AnyAnswer }
 func (OneLeader) Check(_ context.Context, in *Input) Result {
 	const property = "at most one leader per term"
 	if in.Promises.Sharded {
-		return notObservable(property, errSharded.Error())
+		return notObservable(property, sharded)
 	}
 	leaderByTerm := map[uint64]observation{}
 	termByNode := map[string]uint64{} // the term of each node

@@ -39,8 +39,8 @@ func checkUserLimit(
 	in *Input, property, flag string, limit time.Duration, kind class.Class, all []outage.Outage,
 ) Result {
 	if limit == 0 {
-		res := notObservable(property, passiveRunReason+"; set "+flag+" to check outages")
-		res.Summary = "measured, but not checked without " + flag
+		res := Result{Property: property, Summary: "measured, but not checked without " + flag}
+		res.skip(passiveRunReason, "; set "+flag+" to check outages")
 		return res
 	}
 	var found []Finding

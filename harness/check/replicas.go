@@ -57,7 +57,7 @@ func (d *stateDigests) add(s observation) {
 func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	const property = "replicas that applied the same have the same state"
 	if in.Promises.Sharded {
-		return notObservable(property, errSharded.Error())
+		return notObservable(property, sharded)
 	}
 	states := map[string]*stateDigests{}
 	var order []*stateDigests
@@ -109,8 +109,7 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	case incomplete == "":
 		res.Validity = Valid
 	case !in.rights().SoleUser:
-		res.Validity = NotObservable
-		res.Reason = "a running cluster need not become idle, and " + incomplete
+		res.skip("a running cluster need not become idle", ", and "+incomplete)
 	default:
 		res.Code, res.BlockedBy = incomplete, cause.BlockedByOutage
 		res.Reason = "the replicas' final states could not be compared, because " + incomplete +

@@ -13,9 +13,22 @@ func unknown(property, format string, args ...any) Result {
 	return Result{Property: property, Reason: fmt.Sprintf(format, args...)}
 }
 
+// skipReason says why a checker gives no verdict. A result may add details after it.
+type skipReason string
+
+// sharded is the reason of the checkers that assume a single Raft group.
+const sharded skipReason = "the store has several Raft groups, which this check cannot tell apart"
+
 // notObservable returns a NotObservable result.
-func notObservable(property, reason string) Result {
-	return Result{Property: property, Validity: NotObservable, Reason: reason}
+func notObservable(property string, why skipReason) Result {
+	res := Result{Property: property}
+	res.skip(why, "")
+	return res
+}
+
+// skip makes r NotObservable.
+func (r *Result) skip(why skipReason, details string) {
+	r.Validity, r.Reason = NotObservable, string(why)+details
 }
 
 // resultOf returns the result for a property that was tested: Invalid if there are findings, and

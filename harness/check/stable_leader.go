@@ -33,7 +33,7 @@ func (stableLeader) Check(_ context.Context, in *Input) Result {
 	t, watchTime := in.timeline(), timing.WatchTime(in.Promises.RecoveryLimit)
 	switch {
 	case in.Promises.Sharded:
-		return notObservable(property, errSharded.Error())
+		return notObservable(property, sharded)
 	case len(t.Reigns) == 0 || in.Promises.RecoveryLimit == 0:
 		return notObservable(property, "no leader was seen, or there is no recovery limit")
 	}
@@ -54,7 +54,7 @@ func (stableLeader) Check(_ context.Context, in *Input) Result {
 		late := interval{From: early.To, To: period.To}
 		switch {
 		case whyBusy(in, period) != "":
-			text += "; not a finding, since " + whyBusy(in, period)
+			text += "; not a finding, since " + string(whyBusy(in, period))
 		case period.Length() < watchTime ||
 			min(len(t.Elections(early)), len(t.Elections(late))) < maxElectionsPerHeal:
 			text += "; not a finding, since they did not go on for long enough"

@@ -36,7 +36,7 @@ const settledAfter = 500 * time.Millisecond
 func (monotonicTerms) Check(_ context.Context, in *Input) Result {
 	const property = "the term of a node never decreases"
 	if in.Promises.Sharded {
-		return notObservable(property, errSharded.Error())
+		return notObservable(property, sharded)
 	}
 	if !in.rights().SoleUser {
 		return notObservable(property, "other tools may replace the nodes of a running cluster")
