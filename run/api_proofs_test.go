@@ -23,7 +23,8 @@ func runWithProofs(t *testing.T, s *listStore, seed uint64, proofs *api.Proofs) 
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		res = Do(t.Context(), Request{Spec: spec, Proofs: proofs, Watch: Watch{Progress: s.watch}})
+		res = Do(t.Context(), Request{Spec: spec, Proofs: proofs, NoReference: keepsList,
+			Watch: Watch{Progress: s.watch}})
 	})
 	return res
 }

@@ -38,10 +38,14 @@ func listSpec(t *testing.T, s *listStore, workload string, seed uint64) Spec {
 	return spec
 }
 
+// keepsList is why a [listStore] gets no reference runs.
+const keepsList = "the list outlives its cluster"
+
 func runList(t *testing.T, s *listStore, spec Spec) (res Result) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		res = Do(t.Context(), Request{Spec: spec, Watch: Watch{Progress: s.watch}})
+		res = Do(t.Context(), Request{Spec: spec, NoReference: keepsList,
+			Watch: Watch{Progress: s.watch}})
 	})
 	if res.Failure != nil {
 		t.Fatal(res.Failure)
@@ -255,9 +259,10 @@ func TestARunThatWaitsNamesTheReadAndTheRule(t *testing.T) {
 	var wasShown atomic.Bool
 	spec := listSpec(t, s, api.Workload, 1)
 	synctest.Test(t, func(t *testing.T) {
-		res = Do(t.Context(), Request{Spec: spec, Watch: Watch{OnActivity: func(text string) {
+		watch := Watch{OnActivity: func(text string) {
 			wasShown.CompareAndSwap(false, strings.Contains(text, "version to settle: "+varied))
-		}}})
+		}}
+		res = Do(t.Context(), Request{Spec: spec, NoReference: keepsList, Watch: watch})
 	})
 	var summary strings.Builder
 	if err := res.Report.WriteText(&summary, runreport.Options{Brief: true}); err != nil {

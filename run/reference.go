@@ -29,8 +29,6 @@ func (r *activeRun) whyNoReference() string {
 	switch clients, _ := r.Config.Clients(); { // Resolve has checked this
 	case clients != 1:
 		return string(severalClients)
-	case r.InMemory():
-		return "the fake runtime has only one cluster"
 	case !r.earlyFailure.IsZero():
 		return string(endedEarly)
 	}

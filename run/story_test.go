@@ -114,7 +114,8 @@ func TestAStorySendsItsFirstWritesToTheirRoles(t *testing.T) {
 func TestATrialOnlySuspects(t *testing.T) {
 	s := forgetful()
 	q := Request{Spec: storySpec(t, s, forgetfulStory), IsTrial: true, LastRead: "last",
-		Watch: Watch{Progress: s.watch}}
+		NoReference: keepsList,
+		Watch:       Watch{Progress: s.watch}}
 	var res Result
 	synctest.Test(t, func(t *testing.T) { res = Do(t.Context(), q) })
 	got := apicheck.Suspected(historyOf(t, res))
