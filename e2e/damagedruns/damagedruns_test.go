@@ -1,9 +1,11 @@
-// Package damagedruns tests one property of all checkers together: no exemption, limit or skipped
-// check makes the run of a buggy store valid, and none makes the run of a correct store invalid.
+// Package damagedruns tests one property of all checkers together: no exemption, mask, limit or
+// skipped check makes the run of a buggy store valid or counts it towards a fix, and none makes the
+// run of a correct store invalid.
 //
-// The test records a valid run of each workload in virtual time, and edits its history. Each
-// workload gets a share of the pairs of a damage and an exemption. RAFTCHECK_LONG=1 adds seeds,
-// with other histories and other shares.
+// The tests record a valid run of each workload in virtual time, and edit its history. For the
+// store's own requests they also run a small store, the shop, with bugs and harmless oddities. Each
+// test tries a share of the pairs; RAFTCHECK_LONG=1 adds seeds, with other histories and other
+// shares. [TestEveryCheckerAndReasonHasARow] fails if the tables lack a row.
 package damagedruns
 
 import (
@@ -18,8 +20,12 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(1000) // the checks leave nothing but garbage
+	m.Run()
+}
+
 func TestNoExemptionHidesADamage(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // the checks leave nothing but garbage
 	names := []string{api.Workload}
 	for _, w := range workloads.All() {
 		names = append(names, w.Name())
@@ -29,10 +35,10 @@ func TestNoExemptionHidesADamage(t *testing.T) {
 		for i, name := range names {
 			// No subtest is parallel, since the limits belong to the process.
 			t.Run(fmt.Sprintf("%s/seed=%d", name, seed+1), func(t *testing.T) {
-				if len(rows[name])+len(storeBugs()[name]) == 0 {
+				if len(rows[name]) == 0 && name != api.Workload {
 					t.Fatal("the workload has no row in workloadDamages")
 				}
-				s := sample{base: record(t, name, seed+1, correct), seed: seed, share: i, shares: len(names)}
+				s := sample{base: baseOf(t, name, seed+1), seed: seed, share: i, shares: len(names)}
 				s.testHarmless(t)
 				placed := 0
 				for _, damage := range rows[name] {
@@ -46,9 +52,11 @@ func TestNoExemptionHidesADamage(t *testing.T) {
 				for _, damage := range nodeDamages() {
 					s.testDamage(t, damage, false)
 				}
-				for _, bug := range storeBugs()[name] {
-					s.base = record(t, name, seed+1, bug)
-					s.testDamage(t, damage{string(bug), wrongData, func(*draft) bool { return true }}, true)
+				for _, bug := range shopBugs() {
+					if name == api.Workload && bug.seenBy != api.SameAsReference { // it has several clients
+						s.base = record(t, name, seed+1, bug.trait)
+						s.testDamage(t, always(bug.name, wrongData, func(*draft) {}), true)
+					}
 				}
 			})
 		}
@@ -60,11 +68,15 @@ type sample struct {
 	base          *draft
 	seed          uint64
 	share, shares int
+	only          []exemption // if it is set, it replaces the share
 }
 
 // exemptions returns the exemptions of this share. Over all shares, a damage of nodes meets each
 // exemption. A damage of clients meets all exemptions of clients, and fewer of the others.
 func (s *sample) exemptions(offset int, ofClients bool) (some []exemption) {
+	if s.only != nil {
+		return s.only
+	}
 	shares := s.shares
 	if ofClients {
 		shares *= 3
@@ -100,13 +112,12 @@ func (s *sample) expectNoAlarm(t *testing.T, e exemption) {
 
 // testDamage reports whether the history has a place for the damage, such as a late read of a key.
 func (s *sample) testDamage(t *testing.T, damage damage, ofClients bool) (placed bool) {
-	alone := s.base.copy(s.seed)
-	if !damage.apply(alone) {
+	v := s.base.verdictWith(t, damage, s.seed)
+	if v == nil {
 		t.Logf("the history has no place for %q", damage.name)
 		return false
 	}
 	var objecting []string
-	v := alone.judge(t)
 	for _, res := range v.Results {
 		if res.Validity == check.Invalid || res.Validity == check.Unknown {
 			objecting = append(objecting, res.Checker)
@@ -129,6 +140,18 @@ func (s *sample) testDamage(t *testing.T, damage damage, ofClients bool) (placed
 		}
 	}
 	return true
+}
+
+// verdictWith returns the verdict of d with a damage alone, or nil if d has no place for it.
+func (d *draft) verdictWith(t *testing.T, damage damage, seed uint64) *check.Verdict {
+	key := fmt.Sprint(damage.name, seed)
+	if _, isKnown := d.verdicts[key]; !isKnown {
+		d.verdicts[key] = nil
+		if damaged := d.copy(seed); damage.apply(damaged) {
+			d.verdicts[key] = damaged.judge(t)
+		}
+	}
+	return d.verdicts[key]
 }
 
 func objects(v *check.Verdict) bool {

@@ -14,7 +14,7 @@ import (
 )
 
 // kind is a set of the kinds of damage. An exemption names the kinds that it may explain.
-type kind uint16
+type kind uint32
 
 const (
 	wrongData   kind = 1 << iota // no promise about reads allows the response
@@ -23,12 +23,18 @@ const (
 	earlyExpiry
 	brokenRaft // the statuses show two leaders or two states
 	lowerTerm
+	lowerVersion
 	wrongMembers
 	exited
 	alarmed
+	onlyInLogs
 	clusterOutage
 	nodeOutage
 	stuck
+	degraded   // the service stays worse after a heal
+	misconduct // a node wastes resources
+	// needsOwnCluster marks a damage that does not show in a running cluster.
+	needsOwnCluster
 	// unproved marks a damage that makes a run only unknown, since a slow store could look the same.
 	unproved
 
@@ -48,7 +54,8 @@ func workloadDamages() map[string][]damage {
 	register := slices.Concat(registerDamages("k"), []damage{refusedButDone("write", "k")})
 	counter := append(counterDamages("c"), onStandby(invented("read", "c")))
 	return map[string][]damage{
-		"register":       append(slices.Clip(register), onStandby(invented("read", "k"))),
+		"register": slices.Concat(register, rareDamages(),
+			[]damage{onStandby(invented("read", "k"))}),
 		"register-stale": register,
 		"membership":     register,
 		"counter":        append(slices.Clip(counter), refusedButDone("add", "c")),
@@ -57,6 +64,7 @@ func workloadDamages() map[string][]damage {
 		"set": append(listDamages("read", "s"), refusedButDone("add", "s"),
 			vanishes("add", "read"), onStandby(invented("read", "s"))),
 		"queue": append(listDamages("list", "q"), invented("dequeue", "q"),
+			afterTimeout("dequeue", atEnd("list", "q", `,\d+,`, ",", false)),
 			refusedButDone("enqueue", "q"), vanishes("enqueue", "list")),
 		"append": slices.Concat(listDamages("read", "a"), registerDamages("r"), []damage{
 			{"two elements change places", staleData,
@@ -78,11 +86,13 @@ func workloadDamages() map[string][]damage {
 			damage{"a message is stored twice", wrongData,
 				atEnd("read", "log", `(\d+)\]\]$`, "$1],[999,$1]]", false)}),
 		"watch": append(lost("read", "w", `,\d+,\d+\]$`, ",null,0]"),
+			afterTimeout("delete", atEnd("read", "w", `,\d+,\d+\]$`, ",null,0]", false)),
 			once("an event is skipped", "watch", "", `\],\[[^]]*\],\[`, "],["),
 			once("an event comes twice", "watch", "", `(\["[^]]*\]),`, "$1,$1,"),
 			damage{"the watchers of a node get no more events", wrongData | unproved, silenceWatchers}),
 		"mixed": slices.Concat(registerDamages("k"), counterDamages("c"), listDamages("read", "s"),
-			listDamages("read", "a"), []damage{invented("read", "d"), invented("read", "p")}),
+			listDamages("read", "a"), lost("read", "w", `^[^n].*$`, "null"),
+			[]damage{invented("read", "d"), invented("read", "p")}),
 	}
 }
 
@@ -257,6 +267,21 @@ func vanishes(write, read string) damage {
 	}}
 }
 
+// afterTimeout returns a damage that does lose to a key, whose first removal has got no response.
+// That removal has had its effect, and so cannot explain the loss too.
+func afterTimeout(remove string, lose func(*draft) bool) damage {
+	return damage{"a loss long after a " + remove + " timed out", wrongData, func(d *draft) bool {
+		if !lose(d) {
+			return false
+		}
+		all := d.calls(func(c call) bool { return c.is(remove, d.key) && c.end.Time < d.calm.from })
+		if len(all) > 0 {
+			all[0].fail(history.Info, "timeout")
+		}
+		return len(all) > 0
+	}}
+}
+
 // onStandby returns a damage that does inner to a read, and lets a standby serve that read.
 func onStandby(inner damage) damage {
 	return damage{"on a standby, " + inner.name, standbyData, func(d *draft) bool {
@@ -326,11 +351,13 @@ func encode(v any) json.RawMessage {
 	return text
 }
 
+// always returns a damage for which every history has a place.
+func always(name string, k kind, apply func(*draft)) damage {
+	return damage{name, k, func(d *draft) bool { apply(d); return true }}
+}
+
 // nodeDamages lists the damages that any workload can show.
 func nodeDamages() []damage {
-	always := func(name string, k kind, apply func(*draft)) damage {
-		return damage{name, k, func(d *draft) bool { apply(d); return true }}
-	}
 	exit := func(code int, log string) damage {
 		return always(fmt.Sprint("a node exits with ", code), exited, func(d *draft) {
 			d.observe(d.bug.from, "exit", d.victim, `{"code":%d}`, code)
@@ -344,7 +371,7 @@ func nodeDamages() []damage {
 			d.observe(d.bug.from, "alarm", d.victim,
 				`{"pattern":"rust-panic","line":"thread 'raft' panicked at log.rs:9:5:"}`)
 		}),
-		always("a node has a data race", wrongData, func(d *draft) {
+		always("a node has a data race", onlyInLogs, func(d *draft) {
 			d.logs[d.victim] += "WARNING: DATA RACE\n"
 		}),
 		always("a term has two leaders", brokenRaft, func(d *draft) {

@@ -65,6 +65,7 @@ type fault struct {
 	harms         history.Harms
 	effect        history.Effect
 	custom, stops bool
+	endsQuorum    bool
 	// exit is the exit of the node's process, if any. The node is back at the heal.
 	exit string
 }
@@ -83,8 +84,8 @@ func (f fault) add(d *draft, node string, during span) {
 		value["action"] = action
 		op.Value = encode(value)
 		end := maps.Clone(value)
-		maps.Copy(end, map[string]any{"outcome": outcome, "nodes": []string{node}, "majority": true,
-			"effects": effects})
+		maps.Copy(end, map[string]any{"outcome": outcome, "nodes": []string{node},
+			"majority": !f.endsQuorum || action == "heal", "effects": effects})
 		d.ops = append(d.ops, op)
 		op.Type, op.Time, op.Value = history.Info, at+time.Millisecond, encode(end)
 		d.ops = append(d.ops, op)
@@ -216,14 +217,16 @@ func settings() []exemption {
 		{name: "a sharded store", explains: brokenRaft | lowerTerm,
 			add: func(d *draft) { d.Sharded = true }},
 		{name: "failover needs a standby", add: func(d *draft) { d.StandbyTime = time.Second }},
-		{name: "a running cluster", explains: exited | lowerTerm,
+		{name: "a running cluster", explains: exited | lowerTerm | needsOwnCluster,
 			add: attach(history.Attached{Logs: true, BootLimit: time.Second})},
-		{name: "a passive run", explains: exited | lowerTerm | earlyExpiry | stuck,
-			add: attach(history.Attached{Logs: true, Passive: true})},
-		{name: "no limits for outages", explains: outage | stuck,
+		{name: "a passive run",
+			explains: exited | lowerTerm | earlyExpiry | stuck | degraded | needsOwnCluster,
+			add:      attach(history.Attached{Logs: true, Passive: true})},
+		{name: "no limits for outages", explains: outage | stuck | degraded | misconduct,
 			add: func(d *draft) { d.AvailabilityLimit, d.RecoveryLimit = 0, 0 }},
-		{name: "conduct is waived", add: waive("conduct")},
-		{name: "other promises are waived", add: waive("coverage", "degradation", "versions")},
+		{name: "conduct is waived", explains: misconduct, add: waive("conduct")},
+		{name: "other promises are waived", explains: degraded | lowerVersion,
+			add: waive("coverage", "degradation", "versions")},
 		{name: "a restart during the boot", add: func(d *draft) {
 			d.observe(0, "boot_restart", d.victim, `{"code":2,"crashes":1}`)
 			d.logs[d.victim] = "panic: no peers\n" + d.logs[d.victim]

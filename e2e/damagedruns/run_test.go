@@ -18,7 +18,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/finding/limit"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/observe/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -44,6 +48,10 @@ type draft struct {
 	ops  []history.Op
 	logs map[string]string // by node
 	rng  *rand.Rand
+	// usage is the content of [nodeusage.File], if the run has that file.
+	usage []byte
+	// editFiles, if it is set, changes the directory of the run.
+	editFiles func(fstest.MapFS)
 
 	// calm is the long time without faults. In it, leader leads in term, and victim and bystander
 	// follow.
@@ -57,60 +65,74 @@ type draft struct {
 	key string
 	// lowered lists the limits that are at their minimum during the check.
 	lowered []*limit.Limit
+	// verdicts has the results of [draft.verdictWith], which several tests need.
+	verdicts map[string]*check.Verdict
 }
 
-// record makes a run of a workload.
-func record(t *testing.T, workload string, seed uint64, bug storeBug) *draft {
+// record makes a run of a workload with the [plan]. Only the store's own requests can have a bug.
+func record(t *testing.T, workload string, seed uint64, bug ...trait) *draft {
 	t.Helper()
-	var res run.Result
-	spec := specFor(t, workload, seed, bug)
-	synctest.Test(t, func(t *testing.T) { res = run.Do(t.Context(), run.Request{Spec: spec}) })
-	if bug == correct && res.Verdict != check.Valid || res.Failure != nil {
-		text, _ := os.ReadFile(filepath.Join(res.Dir, "report.txt"))
-		t.Fatalf("a correct store: got %v, %v, want valid\n%s", res.Verdict, res.Failure, text)
-	}
-	saved, err := store.Open("", res.Dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer saved.Close()
-	h, err := history.ReadFile(saved.HistoryPath())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return draftOf(h)
-}
-
-func specFor(t *testing.T, workload string, seed uint64, bug storeBug) run.Spec {
-	t.Helper()
-	cfg := config.Default()
-	cfg.Runtime, cfg.Store, cfg.Nodes, cfg.Seed = "fake", t.TempDir(), 3, seed
+	cfg, first := configFor(t, seed), "kill"
 	cfg.TimeLimit, cfg.Rate, cfg.Concurrency, cfg.Load.Keys = 23*time.Second, 20, "6", 3
-	cfg.AvailabilityLimit, cfg.AvailabilityLimitFixed = outageLimit, true
-	cfg.RecoveryLimit, cfg.RecoveryLimitFixed = outageLimit, true
-	cfg.Plan = filepath.Join(t.TempDir(), "plan.yaml")
-	first := "kill"
+	var system func(*fake.Store) sut.System
 	switch workload {
-	case "membership":
-		first = "membership-replace"
+	case api.Workload:
+		system = func(s *fake.Store) sut.System { return newShop(t, s, seed, bug) }
 	case "log":
 		cfg.Reads = "eventual"
+		fallthrough
+	case "register-stale", "watch":
+		system = func(s *fake.Store) sut.System { return &fullStore{Store: s} }
+	case "membership":
+		first = "membership-replace"
 	}
-	needsFullStore := slices.Contains([]string{"log", "register-stale", "watch", "whole-api"},
-		workload)
-	if !needsFullStore {
+	res := do(t, run.Request{Spec: specFor(t, cfg, workload, fmt.Sprintf(plan, first), system)})
+	if bug == nil && res.Verdict != check.Valid {
+		t.Fatalf("a correct store: got %v, want valid\n%s", res.Verdict, reportOf(res))
+	}
+	return draftOf(historyOf(t, res))
+}
+
+// bases has the results of [baseOf]. No test is parallel, since the limits belong to the process.
+var bases = map[string]*draft{}
+
+// baseOf returns the valid run of a workload with a seed.
+func baseOf(t *testing.T, workload string, seed uint64) *draft {
+	t.Helper()
+	key := fmt.Sprint(workload, seed)
+	if bases[key] == nil {
+		bases[key] = record(t, workload, seed)
+	}
+	return bases[key]
+}
+
+func configFor(t *testing.T, seed uint64) config.Config {
+	cfg := config.Default()
+	cfg.Runtime, cfg.Store, cfg.Nodes, cfg.Seed = "fake", t.TempDir(), 3, seed
+	cfg.AvailabilityLimit, cfg.AvailabilityLimitFixed = outageLimit, true
+	cfg.RecoveryLimit, cfg.RecoveryLimitFixed = outageLimit, true
+	return cfg
+}
+
+// specFor returns a run on the fake store or, if system is set, on a store that extends it.
+func specFor(
+	t *testing.T, cfg config.Config, workload, plan string, system func(*fake.Store) sut.System,
+) run.Spec {
+	t.Helper()
+	if system == nil {
 		cfg.Workload = workload
 	}
-	if err := os.WriteFile(cfg.Plan, fmt.Appendf(nil, plan, first), 0o644); err != nil {
+	cfg.Plan = filepath.Join(t.TempDir(), "plan.yaml")
+	if err := os.WriteFile(cfg.Plan, []byte(plan), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	spec, err := run.Resolve(catalog.Catalog{}, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if needsFullStore {
-		spec.System = &fullStore{Store: spec.System.(*fake.Store), bug: bug}
-		spec.Config.Workload = workload
+	if system != nil {
+		spec.System, spec.Config.Workload = system(spec.System.(*fake.Store)), workload
+		spec.Capabilities = capability.Of(spec.System)
 		if spec.Workload, err = workloads.Named(workload); err != nil {
 			t.Fatal(err)
 		}
@@ -121,10 +143,40 @@ func specFor(t *testing.T, workload string, seed uint64, bug storeBug) run.Spec 
 	return spec
 }
 
+// do makes a run in virtual time.
+func do(t *testing.T, q run.Request) (res run.Result) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) { res = run.Do(t.Context(), q) })
+	if res.Failure != nil {
+		t.Fatal(res.Failure)
+	}
+	return res
+}
+
+func reportOf(res run.Result) []byte {
+	text, _ := os.ReadFile(filepath.Join(res.Dir, "report.txt"))
+	return text
+}
+
+func historyOf(t *testing.T, res run.Result) *history.History {
+	t.Helper()
+	saved, err := store.Open("", res.Dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer saved.Close()
+	h, err := history.ReadFile(saved.HistoryPath())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
 func draftOf(h *history.History) *draft {
 	faults := h.Faults()
 	d := &draft{Header: h.Header, ops: slices.Collect(h.Ops.All()), end: h.Ops.End(),
-		calm: span{faults[1].To + time.Second, faults[2].Asked - time.Second}}
+		calm:     span{faults[1].To + time.Second, faults[2].Asked - time.Second},
+		verdicts: map[string]*check.Verdict{}}
 	for op := range h.Ops.Others() {
 		var status struct {
 			Role string
@@ -181,22 +233,42 @@ func (d *draft) calls(matches func(call) bool) (all []call) {
 	return all
 }
 
-// judge runs the named checkers or, if none is named, all checkers.
-func (d *draft) judge(t *testing.T, names ...string) *check.Verdict {
-	t.Helper()
+// history returns the edited history.
+func (d *draft) history() *history.History {
 	slices.SortStableFunc(d.ops, func(a, b history.Op) int { return cmp.Compare(a.Time, b.Time) })
-	h := &history.History{Header: d.Header, Ops: history.List(d.ops...), Complete: true}
-	checkers, err := (&run.CheckedRun{History: h}).Checkers()
+	return &history.History{Header: d.Header, Ops: history.List(d.ops...), Complete: true}
+}
+
+// checkers returns the checkers of the history, in the order of their results.
+func (d *draft) checkers(t *testing.T) []check.Checker {
+	t.Helper()
+	all, err := (&run.CheckedRun{History: &history.History{Header: d.Header}}).Checkers()
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkers = slices.DeleteFunc(checkers, func(c check.Checker) bool {
+	return all
+}
+
+// judge runs the named checkers or, if none is named, all checkers.
+func (d *draft) judge(t *testing.T, names ...string) *check.Verdict {
+	t.Helper()
+	h := d.history()
+	checkers := slices.DeleteFunc(d.checkers(t), func(c check.Checker) bool {
 		return len(names) > 0 && !slices.Contains(names, c.Name())
 	})
 	dir := fstest.MapFS{}
 	in := &check.Input{History: h, Promises: check.PromisesOf(h), Dir: dir}
 	for _, node := range in.Promises.Nodes {
 		dir["nodes/"+node+".log"] = &fstest.MapFile{Data: []byte("started\n" + d.logs[node])}
+	}
+	if d.usage != nil {
+		dir[nodeusage.File] = &fstest.MapFile{Data: d.usage}
+	}
+	if d.editFiles != nil {
+		d.editFiles(dir)
+	}
+	if len(dir) == 0 {
+		in.Dir = nil
 	}
 	defer limit.CycleWork.Lower()() // the shortest proofs would take half of the time
 	for _, l := range d.lowered {
