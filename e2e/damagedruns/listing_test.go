@@ -138,7 +138,9 @@ func (s *source) checkers() map[string]string {
 		for _, name := range p.Scope().Names() {
 			named, ok := p.Scope().Lookup(name).Type().(*types.Named)
 			if ok && slices.ContainsFunc(slices.Collect(named.Methods()), func(m *types.Func) bool {
-				return m.Name() == "Check" && nameOf(m.Signature().Results()) == "(check.Result)"
+				results := m.Signature().Results()
+				return m.Name() == "Check" && results.Len() == 1 &&
+					nameOf(results.At(0).Type()) == "check.Result"
 			}) {
 				all[nameOf(named)] = s.files.Position(named.Obj().Pos()).String()
 			}

@@ -40,6 +40,7 @@ func TestNoOddityHidesABug(t *testing.T) {
 		}
 		for k, o := range allOddities() {
 			t.Run(fmt.Sprintf("%s/seed=%d", o.name, seed), func(t *testing.T) {
+				t.Parallel() // none of them lowers a limit that another needs
 				o.testAlone(t, seed)
 				for i, bug := range bugs {
 					// Reference runs have the most ways to miss a bug, so their bugs meet all noise.

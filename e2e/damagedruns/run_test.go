@@ -93,7 +93,7 @@ func record(t *testing.T, workload string, seed uint64, bug ...trait) *draft {
 	return draftOf(historyOf(t, res))
 }
 
-// bases has the results of [baseOf]. No test is parallel, since the limits belong to the process.
+// bases has the results of [baseOf]. No test that calls it is parallel.
 var bases = map[string]*draft{}
 
 // baseOf returns the valid run of a workload with a seed.
