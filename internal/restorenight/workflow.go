@@ -117,7 +117,7 @@ func unpack(r io.Reader, folder, out string) (found bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	defer os.Remove(file.Name())
+	defer func() { _ = os.Remove(file.Name()) }() // the runner removes its temporary files too
 	defer file.Close()
 	size, err := io.Copy(file, r)
 	if err != nil {

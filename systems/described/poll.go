@@ -98,8 +98,9 @@ func saysUnfinished(r response) bool {
 	fields, _ := doc.(map[string]any)
 	for name, value := range fields {
 		word, _ := value.(string)
+		isDone, isFlag := value.(bool)
 		if stateName.MatchString(name) && unfinishedWord.MatchString(word) ||
-			doneName.MatchString(name) && value == false {
+			doneName.MatchString(name) && isFlag && !isDone {
 			return true
 		}
 	}

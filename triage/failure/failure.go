@@ -132,7 +132,9 @@ func ExplainedBy(all []Problem, i int) cause.ID {
 // differ, many requests do, so it then returns the first such difference that is not known. This is
 // no link: a known issue of one request covers no other.
 func firstUnlike(all []Problem, p *Problem) *Problem {
-	isUnlike := func(o *Problem) bool { return o.Class == string(class.UnlikeReference) && o.Known == "" }
+	isUnlike := func(o *Problem) bool {
+		return o.Class == string(class.UnlikeReference) && o.Known == ""
+	}
 	first := p
 	for i := range all {
 		o := &all[i]

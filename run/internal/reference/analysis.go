@@ -196,7 +196,7 @@ func (a *Analysis) untried() (plans []Plan, doubt Gap) {
 }
 
 // experiments returns the plans that show what else than a bug makes responses differ from those of
-// r. The late ones are costly or unlikely to succeed. mayBeFinding asks for all that a finding needs.
+// r. The late ones are costly or unlikely to succeed. mayBeFinding asks for all of them.
 func (a *Analysis) experiments(r *comparedRun, mayBeFinding bool) (early, late []Plan) {
 	// It follows r to the end, so that all their differences are learned at once.
 	elected := a.planLike(r, len(a.Steps))

@@ -341,7 +341,8 @@ func TestAReferenceThatFailsProvesNothing(t *testing.T) {
 			a.Add(Failed(o.Script, plan, errors.New("n1 did not start")))
 		}
 		res := a.Result()
-		if res.Runs != maxFailures || res.Wrong != nil || res.Rest != (Gap{RunFailed, "n1 did not start"}) ||
+		if res.Runs != maxFailures || res.Wrong != nil ||
+			res.Rest != (Gap{RunFailed, "n1 did not start"}) ||
 			slices.ContainsFunc(res.Cells, func(c Cell) bool { return c.NotCompared != RunFailed }) {
 			t.Errorf("got %+v", res)
 		}

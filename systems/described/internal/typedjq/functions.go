@@ -137,7 +137,8 @@ func (r *run) sort(at int, input any, args []any) any {
 		r.assumed[at] = true
 		r.addGap(at, "each value to sort in "+name+" was null")
 	}
-	return arrange(list, places, order, args[1] == true)
+	flag, _ := args[1].(bool)
+	return arrange(list, places, order, flag)
 }
 
 // arrange returns a list that has the elements with the indexes in order at the given places.
