@@ -30,7 +30,7 @@ type request struct {
 	Change *change     `json:"change,omitempty"`
 	// Group is the Raft group that Status or Change refers to; see [sut.Grouped].
 	Group string `json:"group,omitempty"`
-	// BeforeSetup is [sut.IsBeforeSetup].
+	// BeforeSetup is [presetup.Is].
 	BeforeSetup bool `json:"before_setup,omitempty"`
 	// CPU asks the driver to report its CPU time in reply.CPU. It applies only to a ping.
 	CPU bool `json:"cpu,omitempty"`

@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/exchange"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/presetup"
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
@@ -184,7 +185,7 @@ func (r *Remote) callWithin(
 ) (reply, error) {
 	ch, observe := make(chan reply, 1), exchange.Observer(ctx)
 	req.Observe, req.Group = observe != nil, sut.GroupFrom(ctx)
-	req.BeforeSetup = sut.IsBeforeSetup(ctx)
+	req.BeforeSetup = presetup.Is(ctx)
 	r.mu.Lock()
 	if r.waiting == nil {
 		r.mu.Unlock()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/presetup"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
@@ -114,7 +115,7 @@ func handleRequest(ctx context.Context, local *Local, req request, now func() ti
 	}
 	ctx = sut.WithGroup(ctx, req.Group)
 	if req.BeforeSetup {
-		ctx = sut.BeforeSetup(ctx)
+		ctx = presetup.Context(ctx)
 	}
 	if req.Change != nil {
 		ids, err := local.change(ctx, *req.Change)

@@ -105,10 +105,13 @@ func (t *table) divergence() (from time.Duration, read string) {
 			agreedAt = r.at.previous.Began
 		}
 		replies := r.Responses()
-		usual := slices.MaxFunc(replies, func(a, b api.Reply) int { return len(a.Nodes) - len(b.Nodes) })
-		hasMajority := 2*len(usual.Nodes) > len(nodesOf(replies))
+		slices.SortStableFunc(replies, func(a, b api.Reply) int { return len(b.Nodes) - len(a.Nodes) })
+		var usual []string // the nodes with the most common response
+		if len(replies[0].Nodes) > len(replies[1].Nodes) {
+			usual = replies[0].Nodes
+		}
 		for _, w := range t.writes {
-			isUsual := hasMajority && slices.Contains(usual.Nodes, cmp.Or(w.end.ServedBy, w.begin.Node))
+			isUsual := slices.Contains(usual, cmp.Or(w.end.ServedBy, w.begin.Node))
 			if !isUsual && agreedAt < w.begin.Time && w.begin.Time < from {
 				from, read = w.begin.Time, r.Name
 			}

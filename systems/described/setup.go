@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/observe/exchange"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/presetup"
 	"github.com/raftcheck/raftcheck/systems/described/internal/sysfile"
 	"github.com/raftcheck/raftcheck/systems/described/internal/tmpl"
 )
@@ -112,7 +113,7 @@ func (s *setup) initialise(ctx context.Context, n sut.Node) error {
 	if s.initialNodes > 0 { // the other nodes have no process yet
 		nodes = nodes[:min(s.initialNodes, len(nodes))]
 	}
-	shouldRun := len(s.spec.Init) > 0 && !s.initialised && nodes[0] == n && !sut.IsBeforeSetup(ctx)
+	shouldRun := len(s.spec.Init) > 0 && !s.initialised && nodes[0] == n && !presetup.Is(ctx)
 	if shouldRun && s.attempt == nil {
 		s.attempt = s.startAttempt(ctx, nodes, s.stepsDone)
 	}

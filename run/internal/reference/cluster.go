@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/presetup"
 	"github.com/raftcheck/raftcheck/harness/sut/topology"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/harness/wire"
@@ -43,7 +44,7 @@ func (c *Cluster) BeforeSetup(ctx context.Context, s Script, p Plan) error {
 		}
 	}
 	if p.Changes > 0 && c.System.API.InitSteps > 0 {
-		c.electBeforeSetup(sut.BeforeSetup(ctx), s.Booted)
+		c.electBeforeSetup(presetup.Context(ctx), s.Booted)
 	}
 	return nil
 }
