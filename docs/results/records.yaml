@@ -113,14 +113,14 @@
       note: >-
         the 6 INVALID runs show etcd #21966, a crash after a torn first write of the database, and a lease that expired early
     - what: the job board, `test --system examples/jobboard.yaml --nodes 3 --runtime local` with seeds from 1, on a busy machine
-      commit: 59359b13
+      commit: 0bf06f66
       count: 0
-      of: 150
+      of: 100
       note: all runs were VALID, and had a reference run
     - what: etcd 3.7.4, the same with `examples/etcd-api.yaml`
-      commit: 59359b13
+      commit: 0bf06f66
       count: 0
-      of: 40
+      of: 30
       note: all runs were VALID, and had a reference run
     - what: NATS 2.15.3, the same with `examples/nats-api.yaml`
       commit: 59359b13
