@@ -25,7 +25,16 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
+// skipIfShort skips a test of many pairs, which takes minutes with the race detector.
+func skipIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
+}
+
 func TestNoExemptionHidesADamage(t *testing.T) {
+	skipIfShort(t)
 	names := []string{api.Workload}
 	for _, w := range workloads.All() {
 		names = append(names, w.Name())

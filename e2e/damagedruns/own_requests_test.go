@@ -29,6 +29,7 @@ func allOddities() []oddity {
 // TestNoOddityHidesABug runs the shop with each oddity: without a bug, and with a share of the
 // bugs. The run with a bug alone stands for the build that has failed, the others for new builds.
 func TestNoOddityHidesABug(t *testing.T) {
+	skipIfShort(t)
 	const shares = 5
 	for seed := range uint64(testenv.SampleSize(1, 2)) {
 		seed++

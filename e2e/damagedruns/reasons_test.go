@@ -26,6 +26,7 @@ type reasonRow struct {
 // TestEachReasonIsGivenAndHidesNoDamage puts each row beside each damage of nodes, and a share
 // of the damages of its workload.
 func TestEachReasonIsGivenAndHidesNoDamage(t *testing.T) {
+	skipIfShort(t)
 	shares := testenv.SampleSize(4, 1)
 	byWorkload := map[string][]exemption{}
 	for family, rows := range reasonRows() {
