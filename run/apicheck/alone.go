@@ -2,6 +2,7 @@ package apicheck
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -50,9 +51,7 @@ func (t *table) findForwarded() {
 		}
 		a.markRows()
 	}
-	for name, why := range doubts {
-		t.forwarded[name] = why
-	}
+	maps.Copy(t.forwarded, doubts)
 }
 
 // markRows notes the responses of the latest checkpoint that the follower has given again.
