@@ -264,18 +264,26 @@ func lostValues(path string, old, current any) (lost []string) {
 	return lost
 }
 
-func TestAReleasedSearchOpensWhole(t *testing.T) {
-	r := release{commit: "f4d1051"}
-	s, err := ReadSuite(r.path("search/suite.json"))
+// reopen reads a suite.json of the release. It also returns the file's values, and those that are
+// written for it today.
+func (r release) reopen(
+	t *testing.T, name string,
+) (s *suitereport.Suite, old, current map[string]any) {
+	t.Helper()
+	s, err := ReadSuite(r.path(name))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var written bytes.Buffer
-	var old, current map[string]any
 	if err := errors.Join(s.WriteJSON(&written), json.Unmarshal(written.Bytes(), &current),
-		json.Unmarshal(r.read(t, "search/suite.json"), &old)); err != nil {
+		json.Unmarshal(r.read(t, name), &old)); err != nil {
 		t.Fatal(err)
 	}
+	return s, old, current
+}
+
+func TestAReleasedSearchOpensWhole(t *testing.T) {
+	s, old, current := release{commit: "f4d1051"}.reopen(t, "search/suite.json")
 	for _, key := range []string{"runs", "plans"} { // the rest is computed from these
 		if lost := lostValues(key, old[key], current[key]); old[key] == nil || lost != nil {
 			t.Errorf("%s: these values were lost: %q", key, lost)
@@ -304,17 +312,7 @@ func TestAReleasedNightDemandsNoEvidence(t *testing.T) {
 
 // The suite.json of 9411b744 is from a short night of examples/jobboard.yaml.
 func TestAReleasedNightKeepsItsEvidence(t *testing.T) {
-	r := release{commit: "9411b744"}
-	s, err := ReadSuite(r.path("suite.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var written bytes.Buffer
-	var old, current map[string]any
-	if err := errors.Join(s.WriteJSON(&written), json.Unmarshal(written.Bytes(), &current),
-		json.Unmarshal(r.read(t, "suite.json"), &old)); err != nil {
-		t.Fatal(err)
-	}
+	s, old, current := release{commit: "9411b744"}.reopen(t, "suite.json")
 	if lost := lostValues("", old, current); lost != nil {
 		t.Errorf("these values were lost: %q", lost)
 	}
