@@ -18,19 +18,22 @@ import (
 	"github.com/raftcheck/raftcheck/run/internal/reference"
 )
 
-// The reasons for which a run gets no reference runs, apart from [Request.NoReference].
+// The reasons for which a run gets no reference runs. The exported ones are for
+// [Request.NoReference].
 const (
-	severalClients api.Reason = "the run had several clients"
-	endedEarly     api.Reason = "a failure ended the run early"
+	ReferenceShareIsUsed api.Reason = "reference runs had used up their share of the search"
+	NeedsNoReference     api.Reason = "the failure needs none"
+	severalClients       api.Reason = "the run had several clients"
+	endedEarly           api.Reason = "a failure ended the run early"
 )
 
 // whyNoReference says why the run gets no reference runs, or returns "".
-func (r *activeRun) whyNoReference() string {
+func (r *activeRun) whyNoReference() api.Reason {
 	switch clients, _ := r.Config.Clients(); { // Resolve has checked this
 	case clients != 1:
-		return string(severalClients)
+		return severalClients
 	case !r.earlyFailure.IsZero():
-		return string(endedEarly)
+		return endedEarly
 	}
 	return r.NoReference
 }
@@ -53,7 +56,7 @@ func (r *activeRun) makeReferenceRuns(ctx context.Context) error {
 			history.Op{Process: history.Observer, Type: history.Info, F: f, Value: raw, Time: end}))
 	}
 	if why := r.whyNoReference(); why != "" {
-		return (&reference.Run{IsSkipped: true, Why: why}).Record(observe)
+		return (&reference.Run{IsSkipped: true, Why: string(why)}).Record(observe)
 	}
 	r.stopwatch.Begin(timing.ReferencePhase)
 	script, err := apicheck.Script(h)

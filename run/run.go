@@ -68,7 +68,7 @@ type Request struct {
 	// gets those of this run. It may be nil.
 	Proofs *api.Proofs
 	// NoReference, if it is set, says why no calm cluster gets the store's own requests after the run.
-	NoReference string
+	NoReference api.Reason
 	// TriedCrashStates holds the crash states that earlier runs have tested. If SavedCrashStates is
 	// not empty, only those states are tested. See [crashstate.Options].
 	TriedCrashStates crashstate.Tried

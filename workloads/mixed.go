@@ -260,11 +260,11 @@ func (p partChecker) Check(ctx context.Context, in *check.Input) check.Result {
 	}
 	res := p.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
 	if calls, _ := part.Calls(); len(calls) == 0 {
-		res.Validity = check.NotObservable
-		res.Reason, res.Code = "the run has no operations for this part of the workload", ""
+		res.Code = ""
+		res.Skip("the run has no operations for this part of the workload", "")
 	}
-	if res.Reason == errAllCompacted.Text {
-		res.Validity = check.NotObservable
+	if res.Reason == watchesCompacted {
+		res.Skip(watchesCompacted, "")
 	}
 	return res
 }

@@ -11,10 +11,11 @@ import (
 )
 
 // errAllCompacted is the reason why the watches of a correct store may have delivered nothing.
-var errAllCompacted = &reason.Error{
-	Code: "every change was compacted before a watcher asked for it; raise --rate",
-	Text: "watches were not tested, because every change was compacted before a watcher asked " +
-		"for it; raise --rate, which also starts watches more often"}
+var errAllCompacted = &reason.Error{Text: watchesCompacted,
+	Code: "every change was compacted before a watcher asked for it; raise --rate"}
+
+const watchesCompacted = "watches were not tested, because every change was compacted before a " +
+	"watcher asked for it; raise --rate, which also starts watches more often"
 
 // seeErrors is the advice if an operation that a checker needs never succeeded.
 const seeErrors = "; look at the clients' errors, or raise --time-limit"

@@ -52,8 +52,9 @@ func (noModel) Name() string { return "linearizability" }
 
 // Check implements [check.Checker].
 func (noModel) Check(context.Context, *check.Input) check.Result {
-	return check.Result{Property: "linearizable reads and writes", Validity: check.NotObservable,
-		Reason: "linearizability was not checked, since the store's own requests have no model"}
+	res := check.Result{Property: "linearizable reads and writes"}
+	res.Skip("linearizability was not checked, since the store's own requests have no model", "")
+	return res
 }
 
 // Deeds implements [Workload].

@@ -96,7 +96,7 @@ func (s *storySearch) nextJob() (*campaign.Job, error) {
 	q, err := s.request(trial.Plan)
 	q.IsTrial, q.LastRead = true, s.target.Name.Message
 	if !slices.Contains(s.target.Checkers, api.SameAsReference) {
-		q.NoReference = "the failure needs none"
+		q.NoReference = run.NeedsNoReference
 	}
 	ended := func(res run.Result) {
 		s.recordTrial(trial, res)

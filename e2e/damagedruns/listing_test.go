@@ -52,6 +52,11 @@ func TestEveryCheckerAndReasonHasARow(t *testing.T) {
 			}
 		}
 	})
+	t.Run("skips", func(t *testing.T) {
+		for _, at := range src.untypedSkips() {
+			t.Errorf("%s: call Result.Skip, so that the reason has a type and needs a row", at)
+		}
+	})
 	t.Run("reasons", func(t *testing.T) {
 		rows, listed := map[reason]bool{}, src.reasons()
 		for family, all := range reasonRows() {
@@ -87,6 +92,7 @@ type source struct {
 	files    *token.FileSet
 	packages map[string]*types.Package
 	info     types.Info
+	syntax   []*ast.File
 }
 
 // readSource reads a package, and all that it imports.
@@ -122,6 +128,7 @@ func (s *source) Import(path string) (*types.Package, error) {
 		}
 		files = append(files, f)
 	}
+	s.syntax = append(s.syntax, files...)
 	config := types.Config{Importer: s, Error: func(error) {}}
 	s.packages[path], _ = config.Check(path, s.files, files, &s.info)
 	return s.packages[path], nil
@@ -158,6 +165,37 @@ func (s *source) checkers() map[string]string {
 				all[nameOf(value.Type)+" "+id] = s.files.Position(expr.Pos()).String()
 			}
 		}
+	}
+	return all
+}
+
+// untypedSkips returns the positions at which a result with a reason becomes not observable, other
+// than by Result.Skip or by a waiver, which the user asks for.
+func (s *source) untypedSkips() (all []string) {
+	note := func(values ...ast.Expr) {
+		for _, value := range values {
+			if field, ok := value.(*ast.KeyValueExpr); ok {
+				value = field.Value
+			}
+			if strings.TrimPrefix(types.ExprString(value), "check.") == "NotObservable" {
+				all = append(all, s.files.Position(value.Pos()).String())
+			}
+		}
+	}
+	for _, f := range s.syntax {
+		ast.Inspect(f, func(n ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.FuncDecl:
+				return n.Name.Name != "Skip" && n.Name.Name != "waive"
+			case *ast.AssignStmt:
+				note(n.Rhs...)
+			case *ast.CompositeLit:
+				if len(n.Elts) > 1 && nameOf(s.info.TypeOf(n)) == "check.Result" {
+					note(n.Elts...)
+				}
+			}
+			return true
+		})
 	}
 	return all
 }

@@ -25,11 +25,16 @@ func oddRuns() []oddity {
 		}
 		return o
 	}
+	noReference := func(why api.Reason) oddity {
+		return oddity{trait: trait{name: string(why)}, reasons: []string{string(why)}, endsReference: true,
+			configure: func(_ *config.Config, q *run.Request) { q.NoReference = why }}
+	}
 	return []oddity{
-		{trait: trait{name: "several clients"}, reasons: []string{"the run had several clients"},
-			endsReference: true, configure: func(c *config.Config, _ *run.Request) { c.Concurrency = "3" }},
-		{trait: trait{name: "a search has no time for reference runs"}, endsReference: true,
-			configure: func(_ *config.Config, q *run.Request) { q.NoReference = "there is no time" }},
+		{trait: trait{name: "several clients"}, endsReference: true,
+			reasons: []string{"the run had several clients",
+				"no accepted write was compared with a reference run"},
+			configure: func(c *config.Config, _ *run.Request) { c.Concurrency = "3" }},
+		noReference(run.ReferenceShareIsUsed), noReference(run.NeedsNoReference),
 		{trait: trait{name: "no partition"}, reasons: []string{"followers may forward it"},
 			plan: strings.NewReplacer("partition-majority", "kill, target: n3", "partition-leader",
 				"kill, target: leader").Replace(shopPlan)},

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -65,8 +66,9 @@ func TestEachReasonIsGivenAndHidesNoDamage(t *testing.T) {
 // reasonRows returns the rows by the type of their reasons.
 func reasonRows() map[string][]reasonRow {
 	return map[string][]reasonRow{"timeline.crashReason": crashRows(),
-		"outage.exemptionReason": outageRows(), "check.skipReason": skipRows(),
-		"check.doubtReason": declineRows()}
+		"outage.exemptionReason": outageRows(),
+		"check.SkipReason":       slices.Concat(skipRows(), workloadSkipRows()),
+		"check.doubtReason":      declineRows()}
 }
 
 // expectReasons fails unless the results give each of the reasons. A name of up to three words must

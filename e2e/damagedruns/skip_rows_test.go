@@ -6,6 +6,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/observe/nodeusage"
@@ -78,7 +79,55 @@ func skipRows() (all []reasonRow) {
 	}, "the leader changed often, but the run does not prove a bug")
 	add(degraded, func(d *draft) { d.prolong().read(d, changesAt(0.7, 0, time.Second)) },
 		"service was degraded, but the run does not prove a bug")
+	add(stuck|standbyData, func(d *draft) {
+		d.Standbys = true
+	}, `standbys behind a load balancer or with "serves: false" are not checked`,
+		"no read on a standby could be checked before the end of the run")
+	add(stuck|standbyData|clusterOutage|nodeOutage|degraded|misconduct, func(d *draft) {
+		d.Standbys, d.Serves, d.RecoveryLimit = true, check.OnlyLeader, 0
+	}, "without a recovery limit, a standby may lag for any time")
+	add(lowerVersion, func(d *draft) {
+		for i := range d.ops {
+			d.ops[i].Version = 0
+		}
+	}, "the store reports no versions")
 	return all
+}
+
+// workloadSkipRows has the rows of [skipRows] that need another workload than register.
+func workloadSkipRows() []reasonRow {
+	noRequests := func(d *draft) {
+		d.ops = slices.DeleteFunc(d.ops, func(op history.Op) bool { return op.Process.IsClient() })
+		d.forget(api.ReadingObservation)
+	}
+	emptyStory := func(d *draft) {
+		noRequests(d)
+		d.observe(d.end, api.ScriptObservation, "", `{"steps":1}`)
+	}
+	own := func(reason string, edit func(*draft), isRepeat bool) reasonRow {
+		return reasonRow{reason: reason, workload: api.Workload, add: edit, isRepeat: isRepeat}
+	}
+	return []reasonRow{
+		own("too few of the store's own writes were sent", noRequests, false),
+		own("no response had a value", noRequests, true),
+		own("responses were not compared before and after a fault without writes", noRequests, true),
+		own("linearizability was not checked, since the store's own requests have no model",
+			noRequests, true),
+		own("the store accepted no write of the story", emptyStory, false),
+		own(api.NotTwoStates, emptyStory, true),
+		{reason: "the run has no operations for this part of the workload", workload: "mixed",
+			add: func(*draft) {}},
+		{reason: "watches were not tested, because every change was compacted before a watcher asked " +
+			"for it; raise --rate, which also starts watches more often", workload: "mixed",
+			add: func(d *draft) {
+				answer := func(f, key, arg, response string, at time.Duration) {
+					d.addCall(history.Op{F: f, Key: key, Type: history.Ok, Value: []byte(arg)}, span{at, at + 1})
+					d.ops[len(d.ops)-1].Value = []byte(response)
+				}
+				answer("write", "v0", "1", `{"version":7}`, d.calm.from)
+				answer("watch", "", `{"after":0}`, `{"after":7,"compacted":7}`, d.calm.from+2)
+			}},
+	}
 }
 
 // forget removes the observations with a function.
@@ -121,6 +170,8 @@ func declineRows() []reasonRow {
 			d.Nodes = []string{d.leader, d.victim}
 		})
 	return append(ownDeclineRows(), running, larger,
+		row("they did not go on for long enough",
+			func(d *draft, a addedTime) { a.elect(d, (a.to-a.from)/3) }),
 		reads("it ended by itself", changesAt(0.85, time.Second/2, 0)),
 		reads("it was not seen for long enough", changesAt(0.7, 0, time.Second/2)),
 		reads("it was still improving", changesAt(0.66, time.Second, time.Second/10)),

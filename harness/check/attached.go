@@ -18,7 +18,7 @@ func (in *Input) rights() rights.Set { return rights.In(&in.Promises) }
 
 // whyNotObservable returns the reason why c cannot check an attached cluster. It returns "" if c
 // can, or if raftcheck started the cluster.
-func (in *Input) whyNotObservable(c Checker) skipReason {
+func (in *Input) whyNotObservable(c Checker) SkipReason {
 	a := in.Promises.Attached
 	if a == nil {
 		return ""
@@ -42,7 +42,7 @@ func (in *Input) whyNotObservable(c Checker) skipReason {
 
 // whyHiddenByBalancer returns the reason why a load balancer prevents c from checking the cluster,
 // or "" if it does not.
-func (in *Input) whyHiddenByBalancer(c Checker) skipReason {
+func (in *Input) whyHiddenByBalancer(c Checker) SkipReason {
 	switch c.(type) {
 	case OneLeader, ReplicasAgree, stableLeader:
 		if in.seesOnlyBalancer() {

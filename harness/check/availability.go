@@ -69,7 +69,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		res.Details = metrics
 	case limit == 0:
 		res.Summary = "not checked, since there is no limit"
-		res.skip("no limit on outages was set", fmt.Sprintf(": longest outage: %.3f s, at %s",
+		res.Skip("no limit on outages was set", fmt.Sprintf(": longest outage: %.3f s, at %s",
 			longest.Length().Seconds(), phrase.Time(longest.From)))
 	case neverWrote && len(refused) > 0:
 		res.Validity, res.Reason = Unknown, "no write ever succeeded; "+outside.Remedy
@@ -84,7 +84,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		why := outageUndecided(&unproved[0])
 		res.Validity, res.Reason, res.Code = Unknown, why.Text, why.Code
 	case len(run.Requests) == 0 || alwaysExempt:
-		res.skip("no operation ran while a majority could communicate", "")
+		res.Skip("no operation ran while a majority could communicate", "")
 	}
 	if len(res.Findings) > 0 {
 		res.Validity, res.Reason = Invalid, res.Findings[0].Summary()

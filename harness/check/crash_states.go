@@ -52,9 +52,9 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 		found = append(found, crashStateFinding(f, pattern))
 	}
 	if failed+results.Recovered == 0 {
-		const noRecovery skipReason = "no node with a data directory was seen to recover from a " +
+		const noRecovery SkipReason = "no node with a data directory was seen to recover from a " +
 			"crash state"
-		return notObservable(property, cmp.Or(skipReason(whyUntestable(results)), noRecovery))
+		return notObservable(property, cmp.Or(SkipReason(whyUntestable(results)), noRecovery))
 	}
 	summary := phrase.Count(results.Recovered, "crash state") + " recovered"
 	if failed > 0 {

@@ -40,7 +40,7 @@ func checkUserLimit(
 ) Result {
 	if limit == 0 {
 		res := Result{Property: property, Summary: "measured, but not checked without " + flag}
-		res.skip(passiveRunReason, "; set "+flag+" to check outages")
+		res.Skip(passiveRunReason, "; set "+flag+" to check outages")
 		return res
 	}
 	var found []Finding

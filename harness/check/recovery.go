@@ -105,7 +105,7 @@ func checkServiceResumed(ctx context.Context, in *Input) Result {
 	switch {
 	case len(res.Findings) == 0 && r.healedAt == 0:
 		res.Summary = ""
-		res.skip("no fault was recorded", nameExemptions(exempt))
+		res.Skip("no fault was recorded", nameExemptions(exempt))
 		return res
 	case len(res.Findings) == 0 && len(recoveries) == 0:
 		return nothingToRecover(property)

@@ -109,7 +109,7 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	case incomplete == "":
 		res.Validity = Valid
 	case !in.rights().SoleUser:
-		res.skip("a running cluster need not become idle", ", and "+incomplete)
+		res.Skip("a running cluster need not become idle", ", and "+incomplete)
 	default:
 		res.Code, res.BlockedBy = incomplete, cause.BlockedByOutage
 		res.Reason = "the replicas' final states could not be compared, because " + incomplete +

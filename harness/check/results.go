@@ -13,21 +13,21 @@ func unknown(property, format string, args ...any) Result {
 	return Result{Property: property, Reason: fmt.Sprintf(format, args...)}
 }
 
-// skipReason says why a checker gives no verdict. A result may add details after it.
-type skipReason string
+// SkipReason says why a checker gives no verdict. A result may add details after it.
+type SkipReason string
 
 // sharded is the reason of the checkers that assume a single Raft group.
-const sharded skipReason = "the store has several Raft groups, which this check cannot tell apart"
+const sharded SkipReason = "the store has several Raft groups, which this check cannot tell apart"
 
 // notObservable returns a NotObservable result.
-func notObservable(property string, why skipReason) Result {
+func notObservable(property string, why SkipReason) Result {
 	res := Result{Property: property}
-	res.skip(why, "")
+	res.Skip(why, "")
 	return res
 }
 
-// skip makes r NotObservable.
-func (r *Result) skip(why skipReason, details string) {
+// Skip makes r NotObservable. Its reason is why, followed by details.
+func (r *Result) Skip(why SkipReason, details string) {
 	r.Validity, r.Reason = NotObservable, string(why)+details
 }
 

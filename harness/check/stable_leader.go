@@ -27,6 +27,8 @@ func (stableLeader) Needs() Evidence { return AnyAnswer }
 // depose the leader, and the new leader may hand over to a preferred node.
 const maxElectionsPerHeal = 2
 
+const tooBrief doubtReason = "they did not go on for long enough"
+
 // Check implements [Checker].
 func (stableLeader) Check(_ context.Context, in *Input) Result {
 	const property = "elections stop when faults do"
@@ -57,7 +59,7 @@ func (stableLeader) Check(_ context.Context, in *Input) Result {
 			text += "; not a finding, since " + string(whyBusy(in, period))
 		case period.Length() < watchTime ||
 			min(len(t.Elections(early)), len(t.Elections(late))) < maxElectionsPerHeal:
-			text += "; not a finding, since they did not go on for long enough"
+			text += "; not a finding, since " + string(tooBrief)
 		default:
 			found = append(found, Finding{Class: string(class.RepeatedElections), Time: elections[0].From,
 				Until: elections[len(elections)-1].From,

@@ -60,7 +60,7 @@ func (c traceChecker) Check(_ context.Context, in *Input) Result {
 	traces, err := in.traceSet()
 	switch {
 	case errors.Is(err, trace.ErrNoLogs), errors.Is(err, trace.ErrNoTrace), errors.Is(err, errSharded):
-		return notObservable(c.property, skipReason(err.Error()))
+		return notObservable(c.property, SkipReason(err.Error()))
 	case err != nil:
 		return unknown(c.property, "%v", err)
 	}
@@ -76,7 +76,7 @@ func (c traceChecker) Check(_ context.Context, in *Input) Result {
 	}
 	res := resultOf(c.property, traced.Summary, fromTraces(traced.Findings))
 	if traced.NotObservable != "" {
-		res.Validity, res.Reason = NotObservable, traced.NotObservable
+		res.Skip(SkipReason(traced.NotObservable), "")
 	}
 	return res
 }

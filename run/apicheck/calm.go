@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/class"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -67,6 +68,18 @@ func (t *table) analyze(isQuick bool) *calmResult {
 		}
 	}
 	return found
+}
+
+// suspectedByReference returns the responses that differ from those of quick reference runs.
+func suspectedByReference(h *history.History) []reference.Wrong {
+	if runs, _ := reference.RunsOf(h); len(runs) == 0 || runs[0].IsSkipped { // a table is costly
+		return nil
+	}
+	t, err := newTable(&check.Input{History: h, Promises: check.PromisesOf(h)})
+	if err != nil {
+		return nil
+	}
+	return t.analyze(true).Wrong
 }
 
 // calmReads returns how often the responses to a read were compared with a reference run, if that

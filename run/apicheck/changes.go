@@ -67,7 +67,7 @@ func (t *table) changedReads() map[string]bool {
 func (t *table) explainChange(c *checkpoint) api.Reason {
 	switch {
 	case t.mayHaveLateWrite(c):
-		return lateWrite
+		return api.LateWrite
 	case t.drift() > c.previous.Settle:
 		return drifts
 	}

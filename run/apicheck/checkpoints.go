@@ -134,10 +134,8 @@ func Suspected(h *history.History) (names []cause.ID) {
 	if err != nil {
 		return nil // a damaged history suggests nothing
 	}
-	if t, err := newTable(&check.Input{History: h, Promises: check.PromisesOf(h)}); err == nil {
-		for _, w := range t.analyze(true).Wrong {
-			names = collect.AppendUnique(names, cause.NewID(string(class.UnlikeReference), w.Name))
-		}
+	for _, w := range suspectedByReference(h) {
+		names = collect.AppendUnique(names, cause.NewID(string(class.UnlikeReference), w.Name))
 	}
 	for _, c := range rec.checkpoints {
 		for _, r := range c.rows {

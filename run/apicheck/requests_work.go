@@ -61,9 +61,9 @@ func (RequestsWork) Check(_ context.Context, in *check.Input) check.Result {
 	case hasWritten:
 		t.addRefusedAfterHeal(&res)
 	case t.isStory():
-		res.Validity, res.Reason = check.NotObservable, "the store accepted no write of the story"
+		res.Skip("the store accepted no write of the story", "")
 	case len(t.writes) < minWrites:
-		res.Validity, res.Reason = check.NotObservable, "too few of the store's own writes were sent"
+		res.Skip("too few of the store's own writes were sent", "")
 	default:
 		res.Code = "the store accepted none of its own writes"
 		res.Reason = fmt.Sprintf("%s; the last got %.200q. Check the section \"api\"", res.Code,

@@ -50,8 +50,8 @@ func (SameAsReference) Check(_ context.Context, in *check.Input) check.Result {
 	isCompared := func(c reference.Cell) bool { return isAcceptedWrite(c) && c.NotCompared == "" }
 	if !slices.ContainsFunc(found.Cells, isCompared) && res.Findings == nil {
 		if res.Reason == "" {
-			res.Validity, res.Summary = check.NotObservable, ""
-			res.Reason = "no accepted write was compared with a reference run" + since(found.Rest)
+			res.Summary = ""
+			res.Skip("no accepted write was compared with a reference run", since(found.Rest))
 		}
 		return res
 	}

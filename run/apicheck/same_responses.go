@@ -47,8 +47,7 @@ func (SameResponses) Check(_ context.Context, in *check.Input) check.Result {
 	res.Notes = append(t.skippedCheckpoints(), t.waits()...)
 	t.addDoubts(&res)
 	if compared == 0 && res.Reason == "" {
-		res.Validity = check.NotObservable
-		res.Reason = api.NotTwoStates
+		res.Skip(api.NotTwoStates, "")
 	}
 	return conclude(res)
 }

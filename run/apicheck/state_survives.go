@@ -49,8 +49,7 @@ func (StateSurvives) Check(_ context.Context, in *check.Input) check.Result {
 		res.Summary = "responses were the same before and after " +
 			strings.Join(collect.Distinct(survived), ", ")
 	} else if res.Reason == "" {
-		res.Validity = check.NotObservable
-		res.Reason = "responses were not compared before and after a fault without writes"
+		res.Skip("responses were not compared before and after a fault without writes", "")
 	}
 	return conclude(res)
 }
@@ -63,7 +62,7 @@ func (t *table) addGap(res *check.Result, r *row) bool {
 	if len(c.faults) > 0 && c.previous.Unsettled {
 		why = unsettled
 	}
-	changedWithoutFault := r.Across.NotCompared == lateWrite || r.Across.NotCompared == drifts
+	changedWithoutFault := r.Across.NotCompared == api.LateWrite || r.Across.NotCompared == drifts
 	if why == "" || len(c.faults) == 0 && !changedWithoutFault || !t.wasAnsweredBefore(r) {
 		return false
 	}

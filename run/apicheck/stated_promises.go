@@ -267,8 +267,8 @@ func (c *promiseCheck) conclude() check.Result {
 	res.Details, _ = json.Marshal(checked) // it has only strings
 	res.Summary = listed("checked ", done) + listed("; not checked: ", untested)
 	if done == nil && res.Reason == "" {
-		res.Summary, res.Validity = "", check.NotObservable
-		res.Reason = listed("no response had a value for ", untested)
+		res.Summary = ""
+		res.Skip("no response had a value", listed(" for ", untested))
 	}
 	return conclude(res)
 }

@@ -57,7 +57,6 @@ const (
 	notSent       api.Reason = "it was not sent"
 	unstable      api.Reason = "the responses did not settle"
 	machineBusy   api.Reason = "the machine was busy"
-	lateWrite     api.Reason = "a write without a known outcome may have taken effect late"
 	drifts        api.Reason = "the state also changes by itself"
 	neverChanged  api.Reason = "no write changed its response"
 	alwaysRefused api.Reason = "it was always refused"

@@ -74,7 +74,8 @@ func checkVersions(_ context.Context, base *opcheck.Evaluation) (untested string
 		return cmp.Compare(a.Time, b.Time)
 	})
 	if ev.count == 0 {
-		ev.Result.Validity, untested = check.NotObservable, "the store reports no versions"
+		ev.Result.Skip("the store reports no versions", "")
+		untested = ev.Result.Reason
 	}
 	return untested, nil
 }

@@ -32,6 +32,9 @@ const (
 	NoResponse Reason = "no node answered it"
 )
 
+// LateWrite is a reason both of checkpoints and of reference runs.
+const LateWrite Reason = "a write without a known outcome may have taken effect late"
+
 // Comparisons says how the replies of one [Reading] compare.
 type Comparisons struct {
 	// Between compares the nodes with each other.

@@ -294,7 +294,7 @@ func (a *Analysis) doubt(r *comparedRun, open int) Gap {
 		case s.Overlaps:
 			return Gap{Reason: Overlapped}
 		default:
-			return Gap{Reason: LateWrite}
+			return Gap{Reason: api.LateWrite}
 		}
 	}
 	return Gap{}

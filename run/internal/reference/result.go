@@ -59,7 +59,6 @@ const (
 	ForeignID   api.Reason = "a request had an ID that no write had returned"
 	TooManyOpen api.Reason = "too many writes had no known outcome"
 	Overlapped  api.Reason = "writes overlapped"
-	LateWrite   api.Reason = "a write without a known outcome may have taken effect late"
 	Diverged    api.Reason = "the nodes gave different responses"
 	ByChance    api.Reason = "the reference runs differ in the outcome of a write"
 	TooFewRuns  api.Reason = "too few reference runs were made"

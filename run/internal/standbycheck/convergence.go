@@ -77,15 +77,15 @@ func (Convergence) Check(_ context.Context, in *check.Input) check.Result {
 	case len(res.Findings) > 0:
 		res.Validity, res.Reason, res.Code = check.Invalid, res.Findings[0].Summary(), ""
 	case in.Promises.Serves != check.OnlyLeader || numServing < 2:
-		res.Validity, res.Summary = check.NotObservable, ""
-		res.Reason = `standbys behind a load balancer or with "serves: false" are not checked`
+		res.Summary = ""
+		res.Skip(`standbys behind a load balancer or with "serves: false" are not checked`, "")
 	case res.Reason == "" && len(converged) > 0:
 		res.Validity = check.Valid
 	case res.Reason == "":
 		res.Reason = "the run ended before the standbys could be compared with a primary"
 	}
 	if res.Validity == check.Unknown && in.Promises.RecoveryLimit == 0 {
-		res.Validity = check.NotObservable // a standby may lag for any time
+		res.Skip("without a recovery limit, a standby may lag for any time", "; "+res.Reason)
 	}
 	return res
 }

@@ -47,8 +47,8 @@ func (r Reads) Check(ctx context.Context, in *check.Input) check.Result {
 	}
 	res.Summary = phrase.Count(count, "read") + " on standbys; not checked: " + unchecked
 	if count == 0 && res.Validity == check.Valid {
-		res.Validity, res.Summary = check.NotObservable, ""
-		res.Reason = "no read on a standby could be checked before the end of the run"
+		res.Summary = ""
+		res.Skip("no read on a standby could be checked before the end of the run", "")
 	}
 	return res
 }
