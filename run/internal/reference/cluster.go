@@ -73,14 +73,14 @@ func (c *Cluster) skewClocks(ctx context.Context, wall *wire.Skew) error {
 // log. It gives up where only the setup forms the cluster. booted is [Script.Booted].
 func (c *Cluster) electBeforeSetup(ctx context.Context, booted time.Duration) {
 	const elections = 5
-	ctx, cancel := context.WithTimeout(ctx,
-		booted+elections*cmp.Or(c.System.ElectionTimeout, time.Second))
-	defer cancel()
-	for c.leader == "" && ctx.Err() == nil {
+	limit := booted + elections*cmp.Or(c.System.ElectionTimeout, time.Second)
+	for began := time.Now(); c.leader == "" && time.Since(began) < limit && ctx.Err() == nil; {
 		wait.Sleep(ctx, retryPause)
 		c.leader = c.findLeader(ctx, "")
 	}
 	if c.leader != "" && len(c.others()) >= 2 {
+		ctx, cancel := context.WithTimeout(ctx, limit) // a slow boot must not use up its time
+		defer cancel()
 		_ = c.changeLeader(ctx, "") // the boot that follows notices a cluster that does not work
 	}
 }
