@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/campaign"
-	"github.com/raftcheck/raftcheck/command/reproduce"
+	"github.com/raftcheck/raftcheck/campaign/replays"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/ledger"
@@ -267,8 +267,9 @@ func (g *gate) saveRates() {
 	for _, f := range g.findings {
 		for _, p := range f.plans {
 			if p.example.Dir != "" && p.onNew.Rate().Runs > 0 && f.field == "" { // replay knows no fields
-				rate := reproduce.NewMeasured(p.example.Evidence(), p.target, p.onNew.Rate())
-				_ = reproduce.SaveRates(p.example.Dir, f.name, rate) // a replay can measure it again
+				// A replay can measure the rate again.
+				_ = replays.Add(p.example.Dir,
+					replays.Runs{Saved: p.example.Evidence(), Target: p.target, Rate: p.onNew.Rate()})
 			}
 		}
 	}

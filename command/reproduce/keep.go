@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/focus"
+	"github.com/raftcheck/raftcheck/campaign/replays"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/store"
@@ -115,9 +116,9 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 		}
 	}
 	if original.Runs > 0 && !plan.OtherBuild {
-		rate := NewMeasured(plan.Evidence, original.sample.Target, original.Rate)
-		rate.Story = original.IsStory()
-		_ = SaveRates(runDir, plan.Target.Name, rate) // a replay can measure it again
+		// A replay can measure the rate again.
+		_ = replays.Add(runDir, replays.Runs{Saved: plan.Evidence, Target: original.sample.Target,
+			Rate: original.Rate, Story: original.IsStory()})
 	}
 	if m.Runs > 0 {
 		if err := s.writePlan(m); err != nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/replays"
 	"github.com/raftcheck/raftcheck/campaign/trial"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
@@ -78,7 +79,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	if r.measured, err = r.conditions(opts.ExactTargets); err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	if r.series, err = r.readSeries(saved); err != nil {
+	if r.book, err = r.placeOfBook(saved).Read(); err != nil {
 		return exit.With(exit.Usage, err)
 	}
 	stateFails, err := r.runSavedStates(ctx, saved)
@@ -97,7 +98,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	measured := runs.Rate()
 	isBuildKnown := !r.OtherBuild || len(r.measured.Builds) > 0
 	if measured.Runs > 0 && isBuildKnown {
-		if err := r.saveRate(saved); err != nil {
+		if err := r.placeOfBook(saved).Add(r.measured); err != nil {
 			terminal.PrintNotes(env.Stderr, []string{"the rate was not saved: " + err.Error()})
 		}
 	}
@@ -124,10 +125,11 @@ type replay struct {
 	originalConfig config.Config
 	lastDir        string // directory of the run that ended last
 	noEarlyStop    bool
-	// series has the earlier measurements that apply to this replay, and measured is its own.
-	series   []Measured
-	baseline baseline
-	measured Measured
+	// book has the earlier replays, baseline is its record that applies, and measured has the runs of
+	// this replay.
+	book     replays.Book
+	baseline replays.Record
+	measured replays.Runs
 }
 
 // openReplay opens the plan of a saved run, finds its builds, and says what its runs start. The
@@ -156,10 +158,10 @@ func (r *replay) Campaign(until time.Time) campaign.Campaign {
 	return c
 }
 
-// conditions returns a [Measured] that says how the runs will differ from the saved run. It notes a
-// changed setup, since the saved run has no copy to use in its place.
-func (r *replay) conditions(exactTargets bool) (Measured, error) {
-	m := Measured{ExactTargets: exactTargets, Story: r.ReplaysStory(),
+// conditions returns how the runs will differ from the saved run. It notes a changed setup, since
+// the saved run has no copy to use in its place.
+func (r *replay) conditions(exactTargets bool) (replays.Runs, error) {
+	m := replays.Runs{Saved: r.Evidence, ExactTargets: exactTargets, Story: r.ReplaysStory(),
 		OtherSystem: r.Config.SystemSpec != r.Saved.SystemSpec}
 	if runtime := cmp.Or(r.Config.Runtime, "docker"); runtime != cmp.Or(r.Saved.Runtime, "docker") {
 		m.Runtime = runtime
@@ -191,7 +193,7 @@ func (r *replay) noteEditedSystem(command string) {
 // useBaseline adopts the rate and the optional faults from earlier replays. It also cuts off the
 // end of the plan.
 func (r *replay) useBaseline() {
-	r.baseline = r.baselineOf(r.series)
+	r.baseline = r.book.Baseline(r.measured)
 	if !r.KnowsBuilds() {
 		// A running cluster may be redeployed at any time. So the first replay that shows the failure
 		// measures the rate, and later replays are taken to test a fix.
@@ -200,13 +202,14 @@ func (r *replay) useBaseline() {
 		r.OtherBuild = r.OtherBuild || r.baseline.Needed > 0
 	}
 	until := r.Target.FirstSeen(r.Evidence)
-	r.Target.Others = collect.AppendUnique(slices.Clip(r.Target.Others), r.baseline.like.Others...)
-	r.Target.Faults = without(r.Target.Faults, r.baseline.like.Optional)
+	r.Target.Others = collect.AppendUnique(slices.Clip(r.Target.Others), r.baseline.Others...)
+	r.Target.Faults = slices.DeleteFunc(slices.Clone(r.Target.Faults),
+		func(kind string) bool { return slices.Contains(r.baseline.Optional, kind) })
 	if r.OtherBuild && r.baseline.Needed == 0 {
 		terminal.PrintNotes(r.env.Stderr, []string{"the failure rate is not known yet, so " +
 			"valid runs will not prove a fix"})
 	} else if r.OtherBuild { // the rate depends on the length of the plan
-		until = r.baseline.like.Until
+		until = r.baseline.Until
 	}
 	r.measured.Until = r.Cut(until)
 	r.measured.OtherBuild = r.OtherBuild
@@ -224,16 +227,8 @@ func (r *replay) acceptChanges(isAsked bool) {
 // record updates r.measured after a run. It takes the builds from the run's report, since a build
 // that raftcheck compiles cannot be identified before a run.
 func (r *replay) record(res trial.Run, runs *ledger.Series) {
-	m, counted := &r.measured, NewMeasured(r.Evidence, runs.Target, runs.Rate())
-	m.Invalid, m.Valid = counted.Invalid, counted.Valid
-	m.Optional, m.Others = counted.Optional, counted.Others
+	r.measured.Target, r.measured.Rate = runs.Target, runs.Rate()
 	if r.OtherBuild && r.KnowsBuilds() && res.Report != nil {
-		m.Builds = res.Report.Run.Builds
+		r.measured.Builds = res.Report.Run.Builds
 	}
-}
-
-// without returns the names that are not among others.
-func without(names, others []string) []string {
-	return slices.DeleteFunc(slices.Clone(names),
-		func(name string) bool { return slices.Contains(others, name) })
 }

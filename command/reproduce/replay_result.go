@@ -29,8 +29,9 @@ func (r *replay) reasonToStop() string {
 	case r.testsFix() && s.IsShown:
 		return "a run of this build showed the failure"
 	case r.testsFix() && s.IsFixed():
+		_, name := r.baselineRate()
 		return fmt.Sprintf("%d passing runs show that this build fails less often than %s", s.Passes,
-			r.baseline.name)
+			name)
 	}
 	return ""
 }
@@ -61,7 +62,7 @@ func (r *replay) printResult(out io.Writer, runs ledger.Status, made int) {
 }
 
 func (r *replay) printRate(out io.Writer) {
-	rate := r.measured.counts()
+	rate := r.measured.Rate
 	low, high := rate.Interval()
 	fmt.Fprintf(out, "rate %.0f %%; with 95 %% confidence between %.1f and %.1f %%\n",
 		100*rate.Share(), 100*low, 100*high)
@@ -77,13 +78,14 @@ func (r *replay) printFailure(out io.Writer) {
 	}
 	if !r.OtherBuild || r.KnowsBuilds() {
 		fmt.Fprintf(out, "proving a fix needs %d runs without a failure\n",
-			r.baselineOf(append(r.series, r.measured)).Needed)
+			r.book.With(r.measured).Baseline(r.measured).Needed)
 	}
 }
 
 // describeFix says whether runs that have all passed prove a fix.
 func (r *replay) describeFix() string {
-	switch s, b := r.status(), r.baseline; {
+	rate, name := r.baselineRate()
+	switch s := r.status(); {
 	case r.OtherBuild && r.hasBug():
 		return "not fixed: this build has shown the failure before"
 	case s.Needed == 0 && r.Failed() && !r.KnowsBuilds():
@@ -93,9 +95,9 @@ func (r *replay) describeFix() string {
 			"on any build that has the bug"
 	case !s.IsFixed():
 		return fmt.Sprintf("not proven fixed yet: %s failed in %v, so a fix needs %d passes,\n%d more",
-			b.name, b.shown, s.Needed, s.PassesLeft())
+			name, rate, s.Needed, s.PassesLeft())
 	default:
 		return fmt.Sprintf("fixed: %s failed in %v; the chance that it would pass this many runs\n"+
-			"is below 1 in 200", b.name, b.shown)
+			"is below 1 in 200", name, rate)
 	}
 }

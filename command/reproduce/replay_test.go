@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/replays"
 	"github.com/raftcheck/raftcheck/campaign/trial"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/triage/confidence"
@@ -22,7 +22,7 @@ import (
 func TestAReplayEndsWhenMoreRunsWouldNotChangeTheResult(t *testing.T) {
 	other := func(rate confidence.Rate) replay {
 		r := replay{Plan: &campaign.Plan{History: &history.History{}, OtherBuild: true}}
-		r.baseline = r.baselineOf([]Measured{NewMeasured(failure.Run{}, failure.Target{}, rate)})
+		r.baseline = r.book.With(replays.Runs{Rate: rate}).Baseline(replays.Runs{})
 		return r
 	}
 	same := replay{Plan: &campaign.Plan{History: &history.History{}}}
@@ -43,7 +43,8 @@ func TestAReplayEndsWhenMoreRunsWouldNotChangeTheResult(t *testing.T) {
 		{"its rate is the first that is measured", other(confidence.Rate{}), 1, 1, false},
 		{"the previous rate is unknown", other(confidence.Rate{}), 0, 99, false},
 	} {
-		c.r.measured = Measured{Invalid: c.failed, Valid: c.runs - c.failed, OtherBuild: c.r.OtherBuild}
+		c.r.measured = replays.Runs{Rate: confidence.Rate{Failed: c.failed, Runs: c.runs},
+			OtherBuild: c.r.OtherBuild}
 		got := c.r.reasonToStop()
 		if (got != "") != c.early {
 			t.Errorf("%s: got %q, want an early end: %v", c.why, got, c.early)
@@ -145,23 +146,16 @@ func TestARateHoldsOnlyForItsSetup(t *testing.T) {
 		}
 		original := open()
 		setup, setupErr := run.SetupDigest(original.Config, original.System)
-		saved, err := store.Create("store", "run")
-		if err = errors.Join(err, setupErr); err != nil {
-			t.Fatal(err)
-		}
-		var rates savedRates
-		rates.add(cause.ParseID(""), Measured{Invalid: 6})
-		saveErr := saved.WriteJSON(ratesFile, rates)
+		book := replays.Book{}.With(replays.Runs{Rate: confidence.Rate{Failed: 6, Runs: 6}})
 
 		writeFile(t, c.file, c.text)
 		r := open()
 		r.History.Header.Setup = setup
-		r.measured, err = r.conditions(false)
-		series, readErr := r.readSeries(saved)
-		if err := errors.Join(saveErr, err, readErr, saved.Close()); err != nil {
+		conditions, err := r.conditions(false)
+		if err := errors.Join(setupErr, err); err != nil {
 			t.Fatal(err)
 		}
-		if rate := r.baselineOf(series).Rate; (rate.Failed > 0) != c.holds ||
+		if rate := book.Baseline(conditions).Rate; (rate.Failed > 0) != c.holds ||
 			(out.Len() == 0) != c.holds {
 			t.Errorf("%+v: got the rate %v and the note %q", c, rate, &out)
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/replays"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/command/reproduce/internal/shrink"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
@@ -23,7 +24,6 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/apicheck"
-	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // shrinkStory returns the smallest part of the saved run's story that shows the failure,
@@ -72,9 +72,8 @@ func (s *planShrinker) shrinkStory(ctx context.Context) (m measurement) {
 	}
 	m.needs = search.shrinker.Needs()
 	if !s.replay.OtherBuild {
-		rate := NewMeasured(failure.Run{}, m.sample.Target, m.Rate)
-		rate.Story = true
-		_ = SaveRates(s.lastFailure, s.target.Name, rate) // a replay can measure it again
+		// A replay can measure the rate again.
+		_ = replays.Add(s.lastFailure, replays.Runs{Target: m.sample.Target, Rate: m.Rate, Story: true})
 	}
 	return m
 }

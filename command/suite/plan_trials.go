@@ -9,12 +9,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/replays"
 	"github.com/raftcheck/raftcheck/campaign/trial"
 	"github.com/raftcheck/raftcheck/command/regression"
-	"github.com/raftcheck/raftcheck/command/reproduce"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
-	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -107,7 +105,8 @@ func (t *planTrial) recordRun(r trial.Run) {
 	// If no replay failed when the plan was saved, the earlier rate is only an estimate.
 	if r.Row.Observed == failure.Shown && t.plan.ReplaysFailed > 0 {
 		r.Row.Measured = []cause.ID{t.Target.Name}
-		_ = reproduce.SaveRates(r.Dir, t.Target.Name, t.rates(r.Evidence)...) // a replay can measure them
+		_ = replays.Add(r.Dir, replays.Runs{Saved: r.Evidence, Target: t.Target, Rate: t.Rate(),
+			Earlier: t.plan.Record}) // a replay can measure the rate again
 	}
 	x.addRow(group, r.Row, x.IsExample(&r.Row, r.Evidence))
 	label := t.plan.System + " plan of " + night.DisplayNameOfPlan(t.plan)
@@ -126,17 +125,6 @@ func (t *planTrial) recordRun(r trial.Run) {
 		t.block(t.Status().Why)
 	}
 	x.night.saveProgress()
-}
-
-// rates returns the plan's rate on each earlier build, and then tonight's, for saving in a run.
-func (t *planTrial) rates(r failure.Run) (all []reproduce.Measured) {
-	rates := t.plan.RatesByBuild()
-	for _, key := range collect.SortedKeys(rates) {
-		m := reproduce.NewMeasured(r, t.Target, rates[key])
-		m.OtherBuild, m.Builds = true, []history.Build{{Version: "of an earlier night " + key}}
-		all = append(all, m)
-	}
-	return append(all, reproduce.NewMeasured(r, t.Target, t.Rate()))
 }
 
 // block stops the trial, and records in the saved plan why tonight's settings cannot prove a fix.

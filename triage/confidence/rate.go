@@ -35,6 +35,9 @@ func ParseRate(text string) (r Rate, err error) {
 	return r, nil
 }
 
+// Plus returns the rate of the runs of both.
+func (r Rate) Plus(o Rate) Rate { return Rate{r.Failed + o.Failed, r.Runs + o.Runs} }
+
 // Share returns the share of the runs that failed, or 0 if there were no runs.
 func (r Rate) Share() float64 { return float64(r.Failed) / float64(max(r.Runs, 1)) }
 

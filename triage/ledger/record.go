@@ -64,21 +64,39 @@ func (r Record) With(round Round, branch string) Record {
 	return r
 }
 
-// WithEachBuild returns the record after runs of builds that have no order, such as those that a
-// user has replayed. The runs of each build are a round. A build that has never failed says nothing
-// about the others.
-func (r Record) WithEachBuild(runs Round) Record {
-	var keys []string
-	rounds := map[string]Round{}
-	for _, e := range runs {
-		key := e.Inputs.key()
-		keys, rounds[key] = collect.AppendUnique(keys, key), append(rounds[key], e)
+// WithBuild returns the record after runs of one of several builds that have no order, such as
+// those that a user replays. The passes of a build count only once it has failed. They are then a
+// relapse, unless it is the original build or the only one that has failed.
+func (r Record) WithBuild(inputs Inputs, runs confidence.Rate, original Inputs) Record {
+	earlier := r.RateOf(inputs)
+	rate := earlier.Plus(runs)
+	if rate.Failed > 0 {
+		r.Relapsed = r.Relapsed ||
+			rate.Failed < rate.Runs && earlier.Failed < r.Rate.Failed && !original.IncludeBuild(inputs)
+		r.FailedOn = collect.AppendUnique(slices.Clip(r.FailedOn), inputs...)
 	}
-	for _, key := range keys {
-		if rounds[key].IsShown() {
-			r = r.withFailure(rounds[key], "")
+	return r.withRateOf(inputs, rate)
+}
+
+// WithoutBuild undoes the runs that [Record.WithBuild] has added for these inputs.
+func (r Record) WithoutBuild(inputs Inputs) Record {
+	return r.withRateOf(inputs, confidence.Rate{})
+}
+
+// RateOf returns the rate of the runs with these inputs.
+func (r Record) RateOf(inputs Inputs) confidence.Rate { return r.Rates[inputs.key()] }
+
+func (r Record) withRateOf(inputs Inputs, rate confidence.Rate) Record {
+	r.Rates, r.Rate = r.ratesByBuild(), confidence.Rate{}
+	if r.Rates[inputs.key()] = rate; rate.Runs == 0 {
+		delete(r.Rates, inputs.key())
+	}
+	for _, rate := range r.Rates {
+		if rate.Failed > 0 {
+			r.Rate = r.Rate.Plus(rate)
 		}
 	}
+	r.Needed = r.passesNeeded(1)
 	return r
 }
 
@@ -112,7 +130,7 @@ func (r Record) withFailure(round Round, branch string) Record {
 
 // addToRates counts runs of a build with the bug.
 func (r *Record) addToRates(e Entry) {
-	r.Rates = r.RatesByBuild()
+	r.Rates = r.ratesByBuild()
 	if rate := with(r.Rates[e.Inputs.key()], e.Result, e.Runs); rate.Runs > 0 {
 		r.Rates[e.Inputs.key()] = rate
 	}
@@ -120,8 +138,8 @@ func (r *Record) addToRates(e Entry) {
 	r.Needed = r.passesNeeded(1)
 }
 
-// RatesByBuild returns a copy of r.Rates. A rate whose builds are not known has the key "".
-func (r Record) RatesByBuild() map[string]confidence.Rate {
+// ratesByBuild returns a copy of r.Rates. A rate whose builds are not known has the key "".
+func (r Record) ratesByBuild() map[string]confidence.Rate {
 	if len(r.Rates) == 0 && r.Rate.Runs > 0 {
 		return map[string]confidence.Rate{"": r.Rate}
 	}
