@@ -26,8 +26,8 @@ func oddRuns() []oddity {
 		return o
 	}
 	noReference := func(why api.Reason) oddity {
-		return oddity{trait: trait{name: string(why)}, reasons: []string{string(why)}, endsReference: true,
-			configure: func(_ *config.Config, q *run.Request) { q.NoReference = why }}
+		return oddity{trait: trait{name: string(why)}, reasons: []string{string(why)},
+			endsReference: true, configure: func(_ *config.Config, q *run.Request) { q.NoReference = why }}
 	}
 	return []oddity{
 		{trait: trait{name: "several clients"}, endsReference: true,

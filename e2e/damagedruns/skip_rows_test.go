@@ -100,9 +100,8 @@ func workloadSkipRows() []reasonRow {
 		d.ops = slices.DeleteFunc(d.ops, func(op history.Op) bool { return op.Process.IsClient() })
 		d.forget(api.ReadingObservation)
 	}
-	emptyStory := func(d *draft) {
-		noRequests(d)
-		d.observe(d.end, api.ScriptObservation, "", `{"steps":1}`)
+	story := func(edit func(*draft)) func(*draft) {
+		return func(d *draft) { edit(d); d.observe(d.end, api.ScriptObservation, "", `{"steps":1}`) }
 	}
 	own := func(reason string, edit func(*draft), isRepeat bool) reasonRow {
 		return reasonRow{reason: reason, workload: api.Workload, add: edit, isRepeat: isRepeat}
@@ -113,8 +112,8 @@ func workloadSkipRows() []reasonRow {
 		own("responses were not compared before and after a fault without writes", noRequests, true),
 		own("linearizability was not checked, since the store's own requests have no model",
 			noRequests, true),
-		own("the store accepted no write of the story", emptyStory, false),
-		own(api.NotTwoStates, emptyStory, true),
+		own("the store accepted no write of the story", story(noRequests), false),
+		own(api.NotTwoStates, story(func(d *draft) { d.forget(api.ReadingObservation) }), false),
 		{reason: "the run has no operations for this part of the workload", workload: "mixed",
 			add: func(*draft) {}},
 		{reason: "watches were not tested, because every change was compacted before a watcher asked " +
