@@ -21,7 +21,8 @@ func lasting(ctx context.Context, q run.Request) run.Result {
 	case <-ctx.Done():
 	case <-time.After(q.Config.TimeLimit + time.Second):
 	}
-	return run.Result{Verdict: check.Valid, Interrupted: ctx.Err() != nil, Took: time.Since(began)}
+	return run.Result{Checked: checkedAs(check.Valid), Interrupted: ctx.Err() != nil,
+		Took: time.Since(began)}
 }
 
 func job(limit time.Duration, ended func(run.Result)) *Job {
@@ -281,7 +282,7 @@ func TestACampaignGivesUpWhenRunsFailInARow(t *testing.T) {
 	gone, runs := errors.New("the program is gone"), 0
 	c := Campaign{MaxErrors: 3, do: func(context.Context, run.Request) run.Result {
 		if runs == 2 {
-			return run.Result{Verdict: check.Valid}
+			return run.Result{Checked: checkedAs(check.Valid)}
 		}
 		return run.Result{Failure: gone}
 	}}

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 func TestTheDeadlineCutsRunsThatHang(t *testing.T) {
@@ -22,7 +23,7 @@ func TestTheDeadlineCutsRunsThatHang(t *testing.T) {
 			c.measure, c.do = always, func(ctx context.Context, q run.Request) run.Result {
 				q.Watch.OnActivity("waiting for n1 to serve")
 				<-ctx.Done()
-				return run.Result{Verdict: verdict, Cut: timing.IsCut(ctx)}
+				return run.Result{Checked: checkedAs(verdict), Cut: timing.IsCut(ctx)}
 			}
 			ended, dropped := 0, 0
 			err := c.Run(ctx, func() (*Job, error) {
@@ -42,3 +43,6 @@ func TestTheDeadlineCutsRunsThatHang(t *testing.T) {
 		})
 	}
 }
+
+// checkedAs returns a run of which only the verdict is known.
+func checkedAs(verdict check.Validity) failure.Run { return failure.NewRun(verdict, nil, nil, "") }

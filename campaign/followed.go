@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -16,7 +15,6 @@ import (
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/triage/failure"
-	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // Followed is the one failure of a saved run that a command reproduces, shrinks or bisects.
@@ -31,7 +29,7 @@ type Followed struct {
 // Follow chooses the failure that o.Failure names, or else the main failure of the run. The main
 // failure is a known issue only if all failures of the run are. The error carries the exit code.
 func (o Options) Follow(h *history.History, v check.Verdict, dir fs.FS) (Followed, error) {
-	f := Followed{Evidence: run.EvidenceFromHistory(h, v, dir, o.Known)}
+	f := Followed{Evidence: run.Evaluate(h, v, dir, o.Known)}
 	if v.Validity != check.Invalid && o.Failure.IsZero() {
 		return f, nil
 	}
@@ -67,11 +65,6 @@ func findFailure(r failure.Run, name cause.ID) (found failure.Problem, _ error) 
 			"%s matches %d of the run's failures", failure.Flag(name), len(matching))
 	}
 	return found, nil
-}
-
-// EvidenceOf returns what a run has shown, with the known issues applied.
-func (o Options) EvidenceOf(res run.Result) failure.Run {
-	return resultfiles.FillRow(new(night.Run), res, "", o.Known)
 }
 
 // Failed reports whether the saved run broke a promise.

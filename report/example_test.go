@@ -7,6 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 func ExampleBuild() {
@@ -14,11 +15,10 @@ func ExampleBuild() {
 		{Index: 0, Type: history.Invoke, F: "write", Key: "a", Value: []byte("1"), Time: ms(10)},
 		{Index: 1, Type: history.Ok, F: "write", Key: "a", Value: []byte("1"), Time: ms(12)},
 	}...)}
-	r := runreport.Build(runreport.Input{
-		Run: runreport.Run{Workload: "register", Seed: 7}, History: h, Verdict: check.Valid,
-		Results: []check.Result{{Property: "linearizable reads and writes",
-			Validity: check.Valid, Summary: "1 operation on 1 key"}},
-	})
+	results := []check.Result{{Property: "linearizable reads and writes",
+		Validity: check.Valid, Summary: "1 operation on 1 key"}}
+	r := runreport.Build(runreport.Input{Run: runreport.Run{Workload: "register", Seed: 7},
+		History: h, Evidence: failure.Find(h, check.Valid, results, nil)})
 	if err := r.WriteText(os.Stdout, runreport.Options{Brief: true}); err != nil {
 		fmt.Println(err)
 	}

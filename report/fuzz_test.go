@@ -17,7 +17,7 @@ import (
 // characters for a terminal.
 func FuzzBuild(f *testing.F) {
 	head := []byte(`{"format":"raftcheck-history","version":1,"seed":7,"nodes":["n1"]}` + "\n")
-	for _, run := range []func(testing.TB) runreport.Input{validRun, hostileRun} {
+	for _, run := range []func(testing.TB) sample{validRun, hostileRun} {
 		b := bytes.Clone(head)
 		for op := range run(f).History.Ops.All() {
 			line, err := json.Marshal(op)
@@ -33,7 +33,7 @@ func FuzzBuild(f *testing.F) {
 		if err != nil {
 			return
 		}
-		r := runreport.Build(runreport.Input{
+		r := build(sample{
 			Run: runreport.Run{ID: words, Repeat: words}, History: h, Verdict: check.Invalid,
 			Why: words, Results: []check.Result{{Property: words, Validity: check.Invalid,
 				Findings: []check.Finding{{Class: words, Key: words, Text: words,
@@ -63,7 +63,7 @@ func TestExtremeTimesAreRendered(t *testing.T) {
 				{Process: p, Type: history.Invoke, F: "read", Time: 0},
 				{Process: p, Type: history.Ok, F: "read", Time: at, Index: 1},
 			}...)}
-			r := runreport.Build(runreport.Input{History: h})
+			r := build(sample{History: h})
 			for ext, write := range renderings {
 				if err := write(r, io.Discard); err != nil {
 					t.Errorf("time %d, %s: %v", at, ext, err)

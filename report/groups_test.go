@@ -10,7 +10,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 var (
@@ -21,7 +20,7 @@ var (
 // groupsOf returns the heading of each group on the page of these results, and whether it is open.
 func groupsOf(t *testing.T, results ...check.Result) (lines []string) {
 	t.Helper()
-	page := render(t, runreport.Input{Results: results}, renderings["html"])
+	page := render(t, sample{Results: results}, renderings["html"])
 	for _, m := range groupSummary.FindAllStringSubmatch(string(page), -1) {
 		_, line, _ := strings.Cut(html.UnescapeString(tag.ReplaceAllString(m[2], "")), " ")
 		lines = append(lines, line+strings.Replace(m[1], " ", "; ", 1))

@@ -18,7 +18,7 @@ func TestSummaryDoesNotContradictAnOutageFinding(t *testing.T) {
 		history.Op{Index: 1, Type: history.Ok, F: "read", Time: 68 * time.Millisecond})}
 	for class, want := range map[string]bool{"unavailable": false, "stale read": true} {
 		var out strings.Builder
-		r := runreport.Build(runreport.Input{History: h, Verdict: check.Invalid, Results: []check.Result{
+		r := build(sample{History: h, Verdict: check.Invalid, Results: []check.Result{
 			{Validity: check.Invalid, Findings: []check.Finding{{Class: class}}}}})
 		if err := r.WriteText(&out, runreport.Options{Brief: true}); err != nil {
 			t.Fatal(err)

@@ -25,13 +25,13 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew; read the difference")
 
-var runs = map[string]func(testing.TB) runreport.Input{
+var runs = map[string]func(testing.TB) sample{
 	"valid":   validRun,
-	"stale":   func(t testing.TB) runreport.Input { return staleRun(t, 1) },
+	"stale":   func(t testing.TB) sample { return staleRun(t, 1) },
 	"unknown": unknownRun,
 	"short":   shortRun,
 	"hostile": hostileRun,
-	"nothing": func(testing.TB) runreport.Input { return runreport.Input{} },
+	"nothing": func(testing.TB) sample { return sample{} },
 }
 
 var renderings = map[string]func(*runreport.Report, io.Writer) error{
@@ -51,11 +51,11 @@ var renderings = map[string]func(*runreport.Report, io.Writer) error{
 }
 
 func render(
-	t *testing.T, in runreport.Input, write func(*runreport.Report, io.Writer) error,
+	t *testing.T, in sample, write func(*runreport.Report, io.Writer) error,
 ) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	if err := write(runreport.Build(in), &b); err != nil {
+	if err := write(build(in), &b); err != nil {
 		t.Fatal(err)
 	}
 	return b.Bytes()
@@ -181,11 +181,12 @@ func TestThePageStaysSmallForALongRun(t *testing.T) {
 }
 
 func TestJSONRoundTrip(t *testing.T) {
-	want := runreport.Build(staleRun(t, 1))
+	want := build(staleRun(t, 1))
 	var got runreport.Report
 	if err := json.Unmarshal(render(t, staleRun(t, 1), renderings["json"]), &got); err != nil {
 		t.Fatal(err)
 	}
+	got.Evidence = want.Evidence // the file has it as properties and failures
 	opts := cmp.Options{
 		cmp.FilterPath(func(p cmp.Path) bool {
 			f, ok := p.Last().(cmp.StructField)
@@ -224,7 +225,7 @@ func TestTheLongestTimeWithoutASuccessCountsOnlyWhereThereWasDemand(t *testing.T
 			[]history.Op{op(0, inv, 0), op(0, ok, 5), op(0, inv, 6), op(-2, info, 70)}, 6, 70},
 	} {
 		h := &history.History{Ops: history.List(c.ops...)}
-		got := runreport.Build(runreport.Input{History: h}).Figures.Unavailable
+		got := build(sample{History: h}).Figures.Unavailable
 		if want := (timeline.Interval{From: ms(c.from), To: ms(c.to)}); got != want {
 			t.Errorf("%s: got %v want %v", c.why, got, want)
 		}
@@ -237,7 +238,7 @@ func TestMetricsCountEachOperationOnce(t *testing.T) {
 		op(0, history.Invoke, 10), op(1, history.Fail, 12), op(0, history.Info, 20),
 		op(2, history.Invoke, 20), op(history.Observer, history.Info, 30), // one is open
 	}...)}
-	got := runreport.Build(runreport.Input{History: h}).Figures.Total
+	got := build(sample{History: h}).Figures.Total
 	want := runreport.Count{Ok: 1, Fail: 1, Info: 2,
 		P50: ms(10), P95: ms(10), P99: ms(10), Max: ms(10)}
 	if d := cmp.Diff(got, want); d != "" {
@@ -247,8 +248,8 @@ func TestMetricsCountEachOperationOnce(t *testing.T) {
 
 func TestUnpairedHistoryHasAReport(t *testing.T) {
 	h := &history.History{Ops: history.List(op(0, history.Invoke, 0), op(1, history.Ok, 10))}
-	in := runreport.Input{History: h, Why: "operation 1 ends what nobody began"}
-	if got := runreport.Build(in).Figures.Total.All(); got != 0 {
+	in := sample{History: h, Why: "operation 1 ends what nobody began"}
+	if got := build(in).Figures.Total.All(); got != 0 {
 		t.Errorf("got %d operations of a history that means nothing", got)
 	}
 	for ext, write := range renderings {
@@ -280,7 +281,7 @@ func TestFaultsHaveTimesAndOutcomes(t *testing.T) {
 		nemesis(history.Info, 60, "heal", `{"action":"heal","outcome":"healed","nodes":["n1"]}`),
 		nemesis(history.Invoke, 70, "cut", `{"step":4,"action":"inject"}`), // cut short
 	}...)}
-	got := runreport.Build(runreport.Input{History: h}).Faults
+	got := build(sample{History: h}).Faults
 	want := []runreport.Fault{
 		{Name: "kill", Target: "leader", Nodes: []string{"n2"}, Outcome: "installed",
 			From: ms(10), To: ms(35), Healed: true, HealFailed: "not today", Op: 1},
@@ -310,7 +311,7 @@ func TestLeadershipEndsWithTheRoleOrTheProcess(t *testing.T) {
 		see(30, "n1", "status", `{"term":3,"role":"leader"}`),
 		see(40, "n1", "final_status", `{"term":3,"role":"leader"}`),
 	}...)}
-	r := runreport.Build(runreport.Input{History: h})
+	r := build(sample{History: h})
 	want := []timeline.Reign{
 		{Node: "n1", Term: 1, From: ms(1), To: ms(12)},
 		{Node: "n2", Term: 2, From: ms(9), To: ms(20)},
@@ -327,7 +328,7 @@ func TestLeadershipEndsWithTheRoleOrTheProcess(t *testing.T) {
 func TestRunIsDescribedFromTheHistoryHeader(t *testing.T) {
 	in := validRun(t)
 	in.Run = runreport.Run{}
-	got := runreport.Build(in).Run
+	got := build(in).Run
 	if got.Seed != 1234 || got.Workload != "register" || len(got.Nodes) != 5 || got.ID == "" {
 		t.Errorf("got %+v, want what the header says", got)
 	}
@@ -355,7 +356,7 @@ func TestBuildsHaveTheVersionsThatNodesReported(t *testing.T) {
 				{Version: "3.6.16", Digest: "sha256:1"}, {Version: "3.7.4", Digest: "sha256:2"}}},
 	} {
 		h := &history.History{Header: history.Header{Builds: c.saved}, Ops: history.List(c.ops...)}
-		if d := cmp.Diff(runreport.Build(runreport.Input{History: h}).Run.Builds, c.want); d != "" {
+		if d := cmp.Diff(build(sample{History: h}).Run.Builds, c.want); d != "" {
 			t.Errorf("%s (-got +want)\n%s", c.why, d)
 		}
 	}
@@ -379,12 +380,12 @@ func (o opened) Open(name string) (fs.File, error) {
 // end, to count snapshots and to find persistent errors.
 func TestLogsAreSearchedForExcerptsOnlyIfThereAreAny(t *testing.T) {
 	for _, c := range []struct {
-		in   runreport.Input
+		in   sample
 		want int
 	}{{validRun(t), 3}, {staleRun(t, 1), 4}} {
 		dir := opened{fstest.MapFS{"nodes/n1.log": {Data: []byte("a line\n")}}, map[string]int{}}
 		c.in.Dir = dir
-		runreport.Build(c.in)
+		build(c.in)
 		if got := dir.times["nodes/n1.log"]; got != c.want {
 			t.Errorf("a run that is %s: a log was opened %d times, want %d", c.in.Verdict, got, c.want)
 		}
@@ -397,11 +398,11 @@ func BenchmarkBuildAMillionOperations(b *testing.B) {
 		at := len(s.ops) / 20
 		s.client(len(s.ops)%40, at, at+5, "write", "k1", 5, nil, "n1")
 	}
-	in := runreport.Input{History: s.done(true), Results: []check.Result{}}
+	in := sample{History: s.done(true), Results: []check.Result{}}
 	b.ReportAllocs()
 	start := time.Now()
 	for b.Loop() {
-		if err := runreport.Build(in).WriteHTML(io.Discard); err != nil {
+		if err := build(in).WriteHTML(io.Discard); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -417,7 +418,7 @@ func TestTheFullReportSaysThatFaultsCameLate(t *testing.T) {
 				F: "phase", Value: raw(t, phase), Time: ms(at)})
 		}
 		s.fault(1, "kill", "leader", []string{"n1"}, from, 45_000)
-		r := runreport.Build(runreport.Input{History: s.done(true),
+		r := build(sample{History: s.done(true),
 			Run: runreport.Run{TimeLimit: 30 * time.Second}})
 		var b strings.Builder
 		if err := r.WriteText(&b, runreport.Options{}); err != nil {
@@ -437,7 +438,7 @@ func TestAReportCountsTheErrorsOfClients(t *testing.T) {
 		end.Error = text
 		s.ops = append(s.ops, begin, end)
 	}
-	r := runreport.Build(runreport.Input{History: s.done(true)})
+	r := build(sample{History: s.done(true)})
 	want := []runreport.ErrorCount{{Example: "dial 10.0.0.2: refused", Count: 2},
 		{Example: "the client program: it ended with exit code 1; it said: KeyError", Count: 1}}
 	if d := cmp.Diff(want, r.Figures.Errors); d != "" {

@@ -3,6 +3,7 @@ package report_test
 import (
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // sampler creates the history of a run: clients use registers that are kept in a map, so that all
@@ -153,8 +155,33 @@ var rows = []check.Result{
 		Reason: "the system offers no trace"},
 }
 
-func input(h *history.History) runreport.Input {
-	return runreport.Input{
+// sample is a checked run whose failures have yet to be found.
+type sample struct {
+	Run          runreport.Run
+	History      *history.History
+	Dir          fs.FS
+	Verdict      check.Validity
+	Results      []check.Result
+	Why, Failure string
+	Interrupted  bool
+}
+
+// build finds the failures of a run, and returns its report.
+func build(in sample) *runreport.Report {
+	var h history.History
+	if in.History != nil {
+		h = *in.History
+	}
+	if in.Run.Nodes != nil {
+		h.Header.Nodes = in.Run.Nodes
+	}
+	return runreport.Build(runreport.Input{Run: in.Run, History: in.History, Dir: in.Dir,
+		Evidence: failure.Find(&h, in.Verdict, in.Results, in.Dir),
+		Why:      in.Why, Failure: in.Failure, Interrupted: in.Interrupted})
+}
+
+func input(h *history.History) sample {
+	return sample{
 		Run: runreport.Run{
 			Runtime: "docker", Image: "raftcheck-node:0123456789ab", TimeLimit: 2 * time.Second,
 			Rate: 200, Concurrency: 4, Faults: []string{"partition-leader", "kill", "pause"},
@@ -169,7 +196,7 @@ func input(h *history.History) runreport.Input {
 	}
 }
 
-func validRun(t testing.TB) runreport.Input {
+func validRun(t testing.TB) sample {
 	s := newSampler(t)
 	s.story(1)
 	in := input(s.done(true))
@@ -193,7 +220,7 @@ var usageSamples = func() string {
 }()
 
 // staleRun returns a run in which a leader that was cut off served a read from its own state.
-func staleRun(t testing.TB, scale int) runreport.Input {
+func staleRun(t testing.TB, scale int) sample {
 	s := newSampler(t)
 	s.story(scale)
 	at := 900 * scale
@@ -226,7 +253,7 @@ func staleRun(t testing.TB, scale int) runreport.Input {
 	return in
 }
 
-func unknownRun(t testing.TB) runreport.Input {
+func unknownRun(t testing.TB) sample {
 	in := validRun(t)
 	in.Verdict, in.Why = check.Unknown, "the run did not test what it set out to"
 	in.Results[2] = check.Result{
@@ -239,7 +266,7 @@ func unknownRun(t testing.TB) runreport.Input {
 }
 
 // shortRun returns a run whose history ends in the middle of operations.
-func shortRun(t testing.TB) runreport.Input {
+func shortRun(t testing.TB) sample {
 	s := newSampler(t)
 	s.story(1)
 	h := s.done(false)
@@ -252,7 +279,7 @@ func shortRun(t testing.TB) runreport.Input {
 }
 
 // hostileRun returns a run whose values try to inject code into the reports.
-func hostileRun(t testing.TB) runreport.Input {
+func hostileRun(t testing.TB) sample {
 	const script = `</script></style><script>alert(1)</script><img src=x onerror=alert(1)>`
 	s := newSampler(t)
 	s.client(0, 0, 10, "write", script, script, nil, script)

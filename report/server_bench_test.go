@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/report/webserver"
 )
 
@@ -18,7 +17,7 @@ func BenchmarkFirstLookAtFiveHundredFailedRuns(b *testing.B) {
 		in.Results[0].Findings = append(in.Results[0].Findings, in.Results[0].Findings[0])
 	}
 	store := b.TempDir()
-	text := written(b, runreport.Build(in).WriteJSON)
+	text := written(b, build(in).WriteJSON)
 	for i := range 500 {
 		dir := filepath.Join(store, fmt.Sprintf("20261121T071500Z-register-%016x", i))
 		if err := os.Mkdir(dir, 0o755); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/internal/apirun"
 	"github.com/raftcheck/raftcheck/run/pasts"
+	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -51,15 +52,11 @@ func (r *activeRun) addRequests(
 
 // addProofs adds the differences that a run has found at its checkpoints to q.Proofs.
 func (q Request) addProofs(res Result) {
-	if res.Report == nil {
-		return
-	}
-	for _, f := range res.Report.Failures {
-		for _, p := range f.Problems {
-			if c := class.Class(p.Class); c == class.ResponsesDiffer || c == class.StateChanged {
-				q.Proofs.Add(api.Proof{Read: p.Message, KnownAs: p.Known, Fields: p.Fields.Paths(),
-					Writes: p.Sent.Names()})
-			}
+	for _, p := range res.Checked.Problems {
+		c := class.Class(p.Class)
+		if p.Outcome == failure.Invalid && (c == class.ResponsesDiffer || c == class.StateChanged) {
+			q.Proofs.Add(api.Proof{Read: p.Message, KnownAs: p.Known, Fields: p.Fields.Paths(),
+				Writes: p.Sent.Names()})
 		}
 	}
 }

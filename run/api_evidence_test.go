@@ -127,11 +127,11 @@ func TestNoQuirkHidesADamageOrIsBlamed(t *testing.T) {
 	seed, rounds := uint64(0), testenv.SampleSize(1, 4)
 	for _, quirk := range slices.Repeat(slices.Sorted(maps.Keys(quirks())), rounds) {
 		seed++
-		if res := runPasts(t, seed, quirks()[quirk]); res.Verdict != check.Valid {
-			t.Errorf("seed %d, %s: got %v: %s", seed, quirk, res.Verdict, res.Report.Why)
+		if res := runPasts(t, seed, quirks()[quirk]); res.Checked.Verdict != check.Valid {
+			t.Errorf("seed %d, %s: got %v: %s", seed, quirk, res.Checked.Verdict, res.Report.Why)
 		}
 		for name, damage := range damages() {
-			if res := runPasts(t, seed, quirks()[quirk], damage); res.Verdict == check.Valid {
+			if res := runPasts(t, seed, quirks()[quirk], damage); res.Checked.Verdict == check.Valid {
 				t.Errorf("seed %d, %s: valid, although %s", seed, quirk, name)
 			}
 		}

@@ -46,8 +46,8 @@ func TestAFaultMeetsOneWrite(t *testing.T) {
 		}
 		repeated := story.FromHistory(h, *spec.Schedule, s.api(), 0)
 		if diff := cmp.Diff(outline(repeated), outline(*spec.Schedule)); diff != "" ||
-			!strings.Contains(story.Text(repeated), "meets: ") || res.Verdict != check.Valid {
-			t.Errorf("%s: got %v, and another story (-got +want):\n%s", fault, res.Verdict, diff)
+			!strings.Contains(story.Text(repeated), "meets: ") || res.Checked.Verdict != check.Valid {
+			t.Errorf("%s: got %v, and another story (-got +want):\n%s", fault, res.Checked.Verdict, diff)
 		}
 	}
 }
@@ -62,9 +62,9 @@ func TestOnlyAStoryHasStepsToReproduce(t *testing.T) {
 	res := runList(t, s, spec)
 	metWrite := slices.ContainsFunc(slices.Collect(historyOf(t, res).Ops.All()),
 		func(op history.Op) bool { return api.IsStep(&op) })
-	if res.Verdict != check.Invalid || !metWrite || res.Report.Steps != nil {
-		t.Errorf("got %v, and the steps %q; a fault met a write: %v", res.Verdict, res.Report.Steps,
-			metWrite)
+	if res.Checked.Verdict != check.Invalid || !metWrite || res.Report.Steps != nil {
+		t.Errorf("got %v, and the steps %q; a fault met a write: %v", res.Checked.Verdict,
+			res.Report.Steps, metWrite)
 	}
 }
 

@@ -28,8 +28,8 @@ func TestAListWithUnreadPagesIsNotCompared(t *testing.T) {
 		res := runPasts(t, 1, when(isLong, firstPage{[]int{1, 2}}, nil), when(onN2, c.n2, nil))
 		summary := resultNamed(res, api.SameResponses).Summary
 		isNamed := strings.Contains(summary, "last ("+string(api.NextPageUnknown))
-		if res.Verdict != c.want || !isNamed && c.want == check.Unknown {
-			t.Errorf("n2 has %+v: got %v: %s; %s", c.n2, res.Verdict, res.Report.Why, summary)
+		if res.Checked.Verdict != c.want || !isNamed && c.want == check.Unknown {
+			t.Errorf("n2 has %+v: got %v: %s; %s", c.n2, res.Checked.Verdict, res.Report.Why, summary)
 		}
 	}
 }

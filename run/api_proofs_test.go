@@ -60,8 +60,8 @@ func TestALagThatWasSeenIsNoRepeatOfADifference(t *testing.T) {
 			t.Errorf("a lag of %v has proved a difference", lag)
 		}
 		proofs.Add(api.Proof{Read: "last"})
-		if res := runWithProofs(t, lagging(lag), seed+10, proofs); res.Verdict != check.Valid {
-			t.Errorf("a lag of %v: got %v: %s", lag, res.Verdict, res.Report.Why)
+		if res := runWithProofs(t, lagging(lag), seed+10, proofs); res.Checked.Verdict != check.Valid {
+			t.Errorf("a lag of %v: got %v: %s", lag, res.Checked.Verdict, res.Report.Why)
 		}
 	}
 }

@@ -208,8 +208,9 @@ func TestCorrectStoresAreValidUnderAnyPlan(t *testing.T) {
 			t.Fatal(err)
 		}
 		res := runList(t, s, spec)
-		if res.Verdict != check.Valid || resultNamed(res, api.SameResponses).Validity != check.Valid {
-			t.Errorf("seed %d: got %v: %s", seed, res.Verdict, res.Report.Why)
+		if res.Checked.Verdict != check.Valid ||
+			resultNamed(res, api.SameResponses).Validity != check.Valid {
+			t.Errorf("seed %d: got %v: %s", seed, res.Checked.Verdict, res.Report.Why)
 		}
 		if hasRandomFaults {
 			continue
@@ -234,8 +235,9 @@ func TestAStoreThatNeverSettlesIsUnknown(t *testing.T) {
 		return c.correct, nil
 	}})
 	got := resultNamed(res, api.SameResponses).Reason
-	if res.Verdict != check.Unknown || !strings.Contains(got, "version never settled: stats.now") {
-		t.Errorf("got %v: %s", res.Verdict, got)
+	if res.Checked.Verdict != check.Unknown ||
+		!strings.Contains(got, "version never settled: stats.now") {
+		t.Errorf("got %v: %s", res.Checked.Verdict, got)
 	}
 }
 
@@ -269,7 +271,7 @@ func TestARunThatWaitsNamesTheReadAndTheRule(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := strings.Join(strings.Fields(summary.String()), " ")
-	if res.Verdict != check.Valid || !wasShown.Load() ||
+	if res.Checked.Verdict != check.Valid || !wasShown.Load() ||
 		!strings.Contains(text, "for the read version, since "+varied+advice) {
 		t.Errorf("shown as progress: %v; the summary is:\n%s", wasShown.Load(), &summary)
 	}
@@ -369,7 +371,7 @@ func TestARunThatComparesTheLeaderWithItselfIsUnknown(t *testing.T) {
 	}
 	res := runList(t, s, spec)
 	got := resultNamed(res, api.SameResponses)
-	if res.Verdict != check.Unknown || !strings.Contains(got.Reason, "such as a partition") ||
+	if res.Checked.Verdict != check.Unknown || !strings.Contains(got.Reason, "such as a partition") ||
 		!strings.Contains(got.Summary, "last (followers may forward it)") ||
 		!strings.Contains(got.Summary, "size (only one node answers it)") {
 		t.Errorf("got %v: %s", got.Validity, got.Summary)

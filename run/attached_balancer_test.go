@@ -77,9 +77,9 @@ func runThroughBalancer(t *testing.T, attach string, faults ...string) (history,
 		t.Fatal(err)
 	}
 	res := Do(t.Context(), Request{Spec: spec})
-	if res.Failure != nil || res.Verdict != check.Valid {
+	if res.Failure != nil || res.Checked.Verdict != check.Valid {
 		report, _ := os.ReadFile(filepath.Join(res.Dir, "report.txt"))
-		t.Fatalf("got %v and the error %v, want valid:\n%s", res.Verdict, res.Failure, report)
+		t.Fatalf("got %v and the error %v, want valid:\n%s", res.Checked.Verdict, res.Failure, report)
 	}
 	if text, err = os.ReadFile(filepath.Join(res.Dir, "history.jsonl")); err != nil {
 		t.Fatal(err)

@@ -75,7 +75,7 @@ func (r *activeRun) withUnhealed(err error) error {
 // interrupted or ran out of budget.
 func (r *activeRun) addUnhealed(res *Result) {
 	res.Failure = r.withUnhealed(res.Failure)
-	res.Cut = res.Cut && (r.healErr == nil || res.Verdict == check.Invalid)
+	res.Cut = res.Cut && (r.healErr == nil || res.Checked.Verdict == check.Invalid)
 }
 
 // cleanupContext returns a context that outlives ctx, and ends at most grace after the budget of

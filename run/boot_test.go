@@ -50,7 +50,7 @@ func (panicking) Up(context.Context, cluster.Spec) (cluster.Cluster, error) { pa
 func TestAPanicIsAFailureOfRaftcheck(t *testing.T) {
 	res := doModified(t, func(s *Spec, _ func()) { s.runtime = panicking{s.runtime} })
 	if res.Failure == nil || !strings.Contains(res.Failure.Error(), "a bug in raftcheck: no luck") {
-		t.Errorf("got %v, and the failure %v", res.Verdict, res.Failure)
+		t.Errorf("got %v, and the failure %v", res.Checked.Verdict, res.Failure)
 	}
 	if res.Dir != "" {
 		t.Errorf("%s is kept, though no node has written anything", res.Dir)

@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/run/apicheck"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/internal/standbycheck"
+	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/former"
 	"github.com/raftcheck/raftcheck/workloads"
 	"github.com/raftcheck/raftcheck/workloads/models"
@@ -28,6 +29,9 @@ type CheckedRun struct {
 	Run     *store.Run
 	History *history.History
 	Verdict *check.Verdict
+	// Evidence has the failures of the run, with the known issues applied. Its findings refer to the
+	// history as it was recorded.
+	Evidence failure.Run
 	// Model names the model whose checkers were used. It is empty if the workload's checkers were
 	// used.
 	Model string
@@ -92,8 +96,14 @@ func Check(ctx context.Context, run *store.Run, opts CheckOptions) (*CheckedRun,
 		checked.keptReads = strongestReadsKept(ctx, r.History, v, run.FS(), opts)
 		checked.unsetKeys = explainByUnsetKeys(ctx, r.History, v)
 	}
-	checked.recorded.history, checked.recorded.position, err = r.Recorded()
-	return checked, err
+	recorded := &checked.recorded
+	if recorded.history, recorded.position, err = r.Recorded(); err != nil {
+		return nil, err
+	}
+	translated := *v
+	translated.Results = recorded.translateResults(r.History, v.Results)
+	checked.Evidence = Evaluate(recorded.history, translated, run.FS(), opts.Known)
+	return checked, nil
 }
 
 // checkReading checks one interpretation of a history file. If the history names no model, it
@@ -147,12 +157,10 @@ func checkReading(
 // Report returns the report.
 func (c *CheckedRun) Report() *runreport.Report {
 	r := runreport.Build(runreport.Input{
-		Run: c.describe(), History: c.recorded.history,
-		Verdict: c.Verdict.Validity, Why: c.Verdict.Reason,
-		Results: c.recorded.translateResults(c.History, c.Verdict.Results),
-		Notes:   c.Verdict.Notes, KeptReads: string(c.keptReads), UnsetKeys: c.unsetKeys,
+		Run: c.describe(), History: c.recorded.history, Evidence: c.Evidence, Why: c.Verdict.Reason,
+		Notes: c.Verdict.Notes, KeptReads: string(c.keptReads), UnsetKeys: c.unsetKeys,
 		Interrupted: c.interrupted, Failure: c.failure, Unhealed: c.unhealed, Dir: c.Run.FS(),
-		MarkKnown: markKnown(c.known, c.History.Header), Measurements: c.Verdict.Measurements,
+		Measurements: c.Verdict.Measurements,
 	})
 	r.Unsynced = describeUnsynced(c.History, r)
 	return r

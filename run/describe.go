@@ -58,8 +58,8 @@ func (c *CheckedRun) path() string {
 	return c.Run.Dir()
 }
 
-// SettingsOf returns the settings in the header of a history, or the zero value if it has none.
-func SettingsOf(h history.Header) (cfg config.Config) {
+// settingsOf returns the settings in the header of a history, or the zero value if it has none.
+func settingsOf(h history.Header) (cfg config.Config) {
 	_ = json.Unmarshal(h.Config, &cfg)
 	return cfg
 }

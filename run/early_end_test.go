@@ -1,7 +1,10 @@
 package run
 
 import (
+	"bytes"
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -13,20 +16,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
-func anyProblem(r *runreport.Report) []failure.Problem {
-	return failure.NewRun(r.Verdict, r.Properties, r.Run.Nodes, "").Problems
-}
-
 const longWork = 45 * time.Second
 
 // doLong makes a run with long partitions in virtual time.
-func doLong(t *testing.T, ends func(*runreport.Report) []failure.Problem, set func(*config.Config),
-) (res Result) {
+func doLong(t *testing.T, ends *failure.Selection, set func(*config.Config)) (res Result) {
 	t.Helper()
 	spec := fakeSpec(t, func(cfg *config.Config) {
 		cfg.TimeLimit, cfg.AvailabilityLimit, cfg.Rate = longWork, 2*time.Second, 30
@@ -51,9 +48,9 @@ func TestAFailingRunEndsEarly(t *testing.T) {
 				cfg.Fake, cfg.Workload, cfg.Seed = bug, workload, 4
 				cfg.Waive = []string{"coverage"} // which must not hide the early end
 			}
-			whole, early := doLong(t, nil, set), doLong(t, anyProblem, set)
-			if early.EndedBy.IsZero() || early.Verdict != check.Invalid || early.Took >= longWork {
-				t.Fatalf("got %v after %v, ended by %q", early.Verdict, early.Took, early.EndedBy)
+			whole, early := doLong(t, nil, set), doLong(t, &failure.Selection{}, set)
+			if early.EndedBy.IsZero() || early.Checked.Verdict != check.Invalid || early.Took >= longWork {
+				t.Fatalf("got %v after %v, ended by %q", early.Checked.Verdict, early.Took, early.EndedBy)
 			}
 			got, want := early.Evidence(), whole.Evidence()
 			if diff := cmp.Diff(got.Failures(), want.Failures()); diff != "" {
@@ -80,14 +77,19 @@ func TestInterimChecksDoNotBlameACorrectStore(t *testing.T) {
 		if w.Name() == "register-stale" { // it is meant to fail
 			continue
 		}
-		doLong(t, func(r *runreport.Report) []failure.Problem {
-			t.Errorf("%s: an interim check found %+v", w.Name(), anyProblem(r))
-			return nil
-		}, func(cfg *config.Config) {
+		res := doLong(t, &failure.Selection{}, func(cfg *config.Config) {
 			cfg.Workload, cfg.TimeLimit = w.Name(), 30*time.Second
 			cfg.Faults = []string{"partition-leader", "kill", "pause"}
 			cfg.FaultInterval, cfg.FaultDuration = 5*time.Second, 3*time.Second
 		})
+		log, err := os.ReadFile(filepath.Join(res.Dir, "raftcheck.log"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		checks := bytes.Count(log, []byte(`"interim check"`))
+		if calm := bytes.Count(log, []byte(`"findings":0,`)); checks == 0 || calm != checks {
+			t.Errorf("%s: %d of %d interim checks found something", w.Name(), checks-calm, checks)
+		}
 	}
 }
 

@@ -6,10 +6,8 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/version"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run/catalog"
 	"github.com/raftcheck/raftcheck/run/provision"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -40,8 +38,10 @@ type Env struct {
 type KnownIssues interface {
 	// File returns the path of the file with the issues, or "" if there are none.
 	File() string
-	// Mark implements [runreport.Input.MarkKnown] for a run with these settings.
-	Mark(*runreport.Report, config.Config) []failure.Problem
+	// Apply returns a checked run with its known failures marked.
+	Apply(failure.Run) failure.Run
+	// MayExplain reports whether a problem of a run in progress is a known issue, or may become one.
+	MayExplain(*failure.Run, *failure.Problem) bool
 }
 
 // Request is a [Requester] whose runs print nothing but errors.

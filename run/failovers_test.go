@@ -99,8 +99,8 @@ func TestASlowBootCorrectsTheEstimateButNotThePlan(t *testing.T) {
 		s := electing(t, slowElection, "")
 		s.System = slowStore{s.System.(*fake.Store), time.Now().Add(90 * time.Second)}
 		res, said := doAndListen(t.Context(), s)
-		if res.Verdict != check.Valid || res.Took > 5*time.Minute {
-			t.Errorf("got %v after %v, want valid within five minutes", res.Verdict, res.Took)
+		if res.Checked.Verdict != check.Valid || res.Took > 5*time.Minute {
+			t.Errorf("got %v after %v, want valid within five minutes", res.Checked.Verdict, res.Took)
 		}
 		for _, want := range []string{"time for only 3 of", "should take about 3m\n", "now expected"} {
 			if !strings.Contains(said, want) {
@@ -117,8 +117,8 @@ func TestAHeldFaultSaysWhatItWaitsFor(t *testing.T) {
 		s.System, s.runtime = store, store
 		res, said := doAndListen(t.Context(), s)
 		const want = " for the cluster to serve before healing kill on n2"
-		if res.Verdict != check.Invalid || !strings.Contains(said, want) {
-			t.Errorf("got %v, want invalid after waiting%s:\n%s", res.Verdict, want, said)
+		if res.Checked.Verdict != check.Invalid || !strings.Contains(said, want) {
+			t.Errorf("got %v, want invalid after waiting%s:\n%s", res.Checked.Verdict, want, said)
 		}
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/class"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/former"
 )
 
@@ -34,8 +34,8 @@ func (r *activeRun) snapshot() func(context.Context) []findingID {
 	}
 }
 
-// findingsThatEndRun checks the first size bytes of the history, and returns the findings for which
-// [Request.EndsEarlyFor] wants to end the run.
+// findingsThatEndRun checks the first size bytes of the history, and returns the findings that
+// [Request.EndsEarlyFor] selects.
 func (r *activeRun) findingsThatEndRun(
 	ctx context.Context, size int64,
 ) (found []findingID, err error) {
@@ -58,15 +58,14 @@ func (r *activeRun) findingsThatEndRun(
 		return nil, nil
 	}
 	// Traces never end a run, but they may show that the failure is a symptom of a known issue. Add
-	// their results, so that EndsEarlyFor can recognize the issue.
+	// their results, so that the issue is recognized.
 	v.Results = append(v.Results, applyInterimCheckers(ctx, in, checkers, readsTraces).Results...)
-	checked := &CheckedRun{Run: r.dir, History: h, Verdict: v, catalog: r.catalog}
-	soFar := runreport.Build(runreport.Input{Run: checked.describe(), History: h, Verdict: v.Validity,
-		Results: v.Results, Dir: in.Dir})
-	evidence := evidenceFromReport(soFar, h.Header)
-	for _, p := range r.EndsEarlyFor(soFar) {
-		if canTriggerEarlyEnd(p.Checker) {
-			for _, f := range evidence.FindingsOf(p) {
+	soFar := Evaluate(h, *v, in.Dir, r.Known)
+	for _, p := range soFar.Problems {
+		mayBeKnown := r.Known != nil && r.Known.MayExplain(&soFar, &p)
+		if p.Outcome == failure.Invalid && canTriggerEarlyEnd(p.Checker) && !mayBeKnown &&
+			r.EndsEarlyFor.Has(&p) {
+			for _, f := range soFar.FindingsOf(p) {
 				found = append(found, findingID{p.Failure(), f.Time})
 			}
 		}
@@ -106,6 +105,6 @@ func canTriggerEarlyEnd(checker string) bool {
 }
 
 func readsTraces(checker string) bool {
-	return slices.ContainsFunc(append(check.Traces(), check.Reexecution(nil)),
-		func(c check.Checker) bool { return c.Name() == checker })
+	return checker == check.ReexecutionName ||
+		slices.ContainsFunc(check.Traces(), func(c check.Checker) bool { return c.Name() == checker })
 }

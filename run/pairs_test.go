@@ -96,9 +96,9 @@ func TestFeaturesInPairs(t *testing.T) {
 				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {
 					res := runAgainst(t, newMockStore(f, loses))
-					if res.Verdict != want || res.Failure != nil {
+					if res.Checked.Verdict != want || res.Failure != nil {
 						text, _ := os.ReadFile(filepath.Join(res.Dir, "report.txt"))
-						t.Errorf("got %v, %v, want %v\n%s", res.Verdict, res.Failure, want, text)
+						t.Errorf("got %v, %v, want %v\n%s", res.Checked.Verdict, res.Failure, want, text)
 					}
 				})
 			})

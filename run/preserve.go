@@ -9,15 +9,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
-	"github.com/raftcheck/raftcheck/report/runreport"
 )
 
 // PreserveFindings copies findings from the run's other files, such as the nodes' logs, into its
-// history file, so that the history alone shows the same failures. rep is the report of the run. It
-// removes secrets from the findings; the operations already have none.
-func (c *CheckedRun) PreserveFindings(rep *runreport.Report, secrets secret.Filter) error {
+// history file, so that the history alone shows the same failures. It removes secrets from the
+// findings; the operations already have none.
+func (c *CheckedRun) PreserveFindings(secrets secret.Filter) error {
 	h := c.recorded.history
-	added := check.Preserve(h, rep.Properties)
+	added := check.Preserve(h, c.Evidence.Results)
 	if len(added) == 0 {
 		return nil
 	}

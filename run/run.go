@@ -43,13 +43,13 @@ import (
 // Request describes a run for [Do].
 type Request struct {
 	Spec
-	// Known is [CheckOptions.Known] for the report of the run.
+	// Known is [CheckOptions.Known].
 	Known KnownIssues
 	// FailFast ends the run at the first anomaly, if the workload [CanFailFast].
 	FailFast bool
-	// EndsEarlyFor returns the problems for which the rest of the plan should be skipped, given the
-	// report of the run so far. Another goroutine calls it. If it is nil, the run does not end early.
-	EndsEarlyFor func(soFar *runreport.Report) []failure.Problem
+	// EndsEarlyFor selects the failures for which the rest of the plan is skipped, unless they are
+	// known issues. If it is nil, the run does not end early.
+	EndsEarlyFor *failure.Selection
 	// InSearch marks one of the many short runs of a search for bugs. Such a run waits for delayed
 	// faults only as long as faults keep taking effect, and uses more clients for the final reads.
 	InSearch bool
@@ -125,8 +125,9 @@ type Watch struct {
 
 // Result is the result of a run.
 type Result struct {
-	// Verdict is Unknown unless the run was checked.
-	Verdict check.Validity
+	// Checked is [CheckedRun.Evidence], or the zero value if the run was not checked. It does not say
+	// how the run has ended; [Result.Evidence] does.
+	Checked failure.Run
 	// Report is nil if the run did not start, or could not be checked.
 	Report *runreport.Report
 	// Dir is the directory of the run, or "" if it was removed.
@@ -155,8 +156,6 @@ type Result struct {
 	Took time.Duration
 	// Phases are the phases of the run with their CPU time; nil if the run was abandoned.
 	Phases []timing.Phase
-
-	header history.Header // of the history that Report is about
 }
 
 // CPU returns the CPU time of the run, as far as it was measured.
@@ -168,25 +167,6 @@ func (r Result) BootTime() time.Duration {
 		return r.Phases[i].Took
 	}
 	return 0
-}
-
-// Settings returns the settings that were saved with the run.
-func (r Result) Settings() config.Config { return SettingsOf(r.header) }
-
-// Outcome returns the result as one word. A broken promise outranks an error of the harness, since
-// it is proven. An interrupted run must be repeated, and so must a cut run that proved nothing.
-func (r Result) Outcome() failure.Outcome {
-	switch {
-	case r.Interrupted, r.Cut && r.Verdict != check.Invalid:
-		return failure.NotRun
-	case r.Verdict == check.Invalid:
-		return failure.Invalid
-	case r.Failure != nil:
-		return failure.Failed
-	case r.Verdict == check.Valid:
-		return failure.Valid
-	}
-	return failure.Unknown
 }
 
 // activeRun is a run in progress.
@@ -480,9 +460,8 @@ func (r *activeRun) checkAndReport(ctx context.Context, runErr error) Result {
 	if r.nodes.Engine != "" {
 		checked.versions["engine"] = r.nodes.Engine
 	}
-	res.Verdict, res.Report = checked.Verdict.Validity, checked.Report()
-	res.header = checked.History.Header
-	err = errors.Join(checked.save(res.Report), checked.PreserveFindings(res.Report, r.secrets.known))
+	res.Checked, res.Report = checked.Evidence, checked.Report()
+	err = errors.Join(checked.save(res.Report), checked.PreserveFindings(r.secrets.known))
 	if err != nil {
 		res.Failure = errors.Join(runErr, err)
 		return res

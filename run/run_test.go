@@ -6,16 +6,15 @@ import (
 	"testing/synctest"
 
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
-// panickingIssues panics while a report is made.
-type panickingIssues struct{}
+// panickingIssues panics while a run is checked.
+type panickingIssues struct{ KnownIssues }
 
 func (panickingIssues) File() string { return "" }
 
-func (panickingIssues) Mark(*runreport.Report, config.Config) []failure.Problem { panic("oops") }
+func (panickingIssues) Apply(failure.Run) failure.Run { panic("oops") }
 
 func TestAPanicInTheReportEndsOnlyItsRun(t *testing.T) {
 	spec := fakeSpec(t, func(cfg *config.Config) { cfg.Fake = "local-reads" })

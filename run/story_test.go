@@ -48,8 +48,8 @@ func TestAStoryRepeatsItsHistoryWithOtherIDs(t *testing.T) {
 		s = &listStore{items: make([]listItem, 1000)} // its IDs begin at 1001
 		spec = storySpec(t, s, story.Text(recorded))
 		res := runList(t, s, spec)
-		if res.Verdict != check.Valid {
-			t.Fatalf("seed %d: got %v: %s", seed, res.Verdict, res.Report.Why)
+		if res.Checked.Verdict != check.Valid {
+			t.Fatalf("seed %d: got %v: %s", seed, res.Checked.Verdict, res.Report.Why)
 		}
 		repeated := story.FromHistory(historyOf(t, res), *spec.Schedule, s.api(), 0)
 		if diff := cmp.Diff(outline(repeated), outline(recorded)); diff != "" {
@@ -120,16 +120,16 @@ func TestATrialOnlySuspects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { res = Do(t.Context(), q) })
 	got := apicheck.Suspected(historyOf(t, res))
 	want := []cause.ID{cause.ParseID("responses differ: last")}
-	if res.Verdict != check.Unknown || !slices.Equal(got, want) {
-		t.Errorf("got %v, and the suspects %q", res.Verdict, got)
+	if res.Checked.Verdict != check.Unknown || !slices.Equal(got, want) {
+		t.Errorf("got %v, and the suspects %q", res.Checked.Verdict, got)
 	}
 }
 
 func TestAStoryThatRunsOutOfTimeDoesNotPass(t *testing.T) {
 	s := &listStore{latency: 500 * time.Millisecond}
 	res := runList(t, s, storySpec(t, s, "- {send: add, times: 5000}"))
-	if res.Verdict != check.Unknown {
-		t.Errorf("got %v", res.Verdict)
+	if res.Checked.Verdict != check.Unknown {
+		t.Errorf("got %v", res.Checked.Verdict)
 	}
 }
 
@@ -152,8 +152,9 @@ func TestAStoryPassesOnlyIfItsWritesAreAcceptedAsBefore(t *testing.T) {
 		s := wrongIf("add", isUrgent, nil, errRefused)
 		res := runList(t, s, storySpec(t, s, c.story))
 		why := resultNamed(res, "coverage").Reason
-		if (res.Verdict == check.Valid) != (c.why == "") || !strings.Contains(why, c.why) {
-			t.Errorf("%s: got %v (%s), want the reason %q", c.name, res.Verdict, res.Report.Why, c.why)
+		if (res.Checked.Verdict == check.Valid) != (c.why == "") || !strings.Contains(why, c.why) {
+			t.Errorf("%s: got %v (%s), want the reason %q", c.name, res.Checked.Verdict,
+				res.Report.Why, c.why)
 		}
 	}
 }
@@ -165,8 +166,8 @@ func TestAStoryThatFailsIsInvalidWhateverWasRefused(t *testing.T) {
 	for _, w := range new(res.Evidence()).Story().Writes {
 		accepted = append(accepted, w.Accepted)
 	}
-	if res.Verdict != check.Invalid || !cmp.Equal(accepted, []int{0, 1, 3}) {
-		t.Errorf("got %v, and the accepted writes %v", res.Verdict, accepted)
+	if res.Checked.Verdict != check.Invalid || !cmp.Equal(accepted, []int{0, 1, 3}) {
+		t.Errorf("got %v, and the accepted writes %v", res.Checked.Verdict, accepted)
 	}
 }
 

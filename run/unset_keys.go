@@ -27,7 +27,7 @@ func explainByUnsetKeys(
 			return res.Checker == c.Name() && res.Validity == check.Invalid
 		})
 	}
-	cfg := SettingsOf(h.Header)
+	cfg := settingsOf(h.Header)
 	if cfg.SystemSpec == "" || h.Header.Planted != "" {
 		return nil
 	}

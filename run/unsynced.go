@@ -54,7 +54,7 @@ func describeUnsynced(h *history.History, r *runreport.Report) string {
 	if nodes == nil {
 		return ""
 	}
-	proof := settings.OnlySystem(SettingsOf(h.Header))
+	proof := settings.OnlySystem(settingsOf(h.Header))
 	if h.Header.Kinds != nil {
 		proof.Nodes = config.Default().Nodes // the file sets the number
 	}

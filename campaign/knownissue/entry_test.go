@@ -16,7 +16,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
-	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 var today = time.Date(2027, 1, 1, 12, 0, 0, 0, time.Local)
@@ -37,15 +36,13 @@ func paste(t *testing.T, items string, now time.Time) Issues {
 
 // entryOf returns the entry for the first failure of a run.
 func entryOf(r *runreport.Report) string {
-	return Entry("", evidenceOf(r).Problems[0].Failure(), today)
+	return Entry("", r.Evidence.Problems[0].Failure(), today)
 }
 
 // news returns the failures of a run that are neither known nor effects.
 func news(k Issues, r *runreport.Report) string {
-	var row night.Run
-	k.Apply(&row, r)
 	var names []string
-	for _, p := range failure.Causes(failure.SortProblems(row.Problems)) {
+	for _, p := range failure.Causes(k.Apply(r.Evidence).Problems) {
 		if p.Known == "" {
 			names = append(names, p.Failure().String())
 		}
@@ -64,15 +61,22 @@ func stored(t *testing.T, found ...[]check.Finding) (r *runreport.Report) {
 	v := check.Verdict{Results: []check.Result{
 		{Validity: check.Valid}, {Checker: "c", Validity: check.Invalid, Findings: all}}}
 	v.Upgrade() // many findings of these tests have only a text
-	raw, err := json.Marshal(runreport.Build(runreport.Input{Verdict: check.Invalid,
-		Run: runreport.Run{Nodes: []string{"n1", "n2", "n3"}}, Results: v.Results}))
+	raw, err := json.Marshal(invalidReport(v.Results...))
 	if err == nil {
 		err = json.Unmarshal(raw, &r)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	r.ReadEvidence()
 	return r
+}
+
+// invalidReport returns the report of an invalid run of three nodes.
+func invalidReport(results ...check.Result) *runreport.Report {
+	h := &history.History{Header: history.Header{Nodes: []string{"n1", "n2", "n3"}}}
+	return runreport.Build(runreport.Input{History: h,
+		Evidence: failure.Find(h, check.Invalid, results, nil)})
 }
 
 // logged returns the findings about a node with this log.
@@ -185,9 +189,8 @@ func TestAnEntryExpires(t *testing.T) {
 
 func TestAProblemDescribesItsNewFinding(t *testing.T) {
 	down := stuck("n1", "n1 is unreachable")
-	var row night.Run
 	k := paste(t, "  - {name: x, evidence: unreachable, until: 2999-01-01}", today)
-	k.Apply(&row, stored(t, down, stuck("n2", "disk full")))
+	row := k.Apply(stored(t, down, stuck("n2", "disk full")).Evidence)
 	if row.Outcome != failure.Invalid || row.Problems[0].Text != "stuck on n2 at 5.000 s" {
 		t.Errorf("got %s with %+v, want invalid with the outage of n2", row.Outcome, row.Problems)
 	}
@@ -204,7 +207,7 @@ func TestNodeCrashedIsEveryCrash(t *testing.T) {
 	}
 	for name, want := range map[string]bool{"node crashed": true, "node panicked": true,
 		"node crashed: stack overflow": true, "node crashed: no vote": false} {
-		if got := new(failure.Named(cause.ParseID(name))).ShowsIn(*evidenceOf(r)); got != want {
+		if got := new(failure.Named(cause.ParseID(name))).ShowsIn(r.Evidence); got != want {
 			t.Errorf("the run shows %q: got %v, want %v", name, got, want)
 		}
 	}
@@ -232,7 +235,7 @@ func TestAnEntryMatchesOnlyItsOwnSavedRun(t *testing.T) {
 
 func TestTheProblemOfAnExitQuotesTheLastLine(t *testing.T) {
 	r := stored(t, finding("node died", "n1", "It ended with exit code 1, and:\n  up\n  no manifest"))
-	if got := evidenceOf(r).Problems[0].Text; !strings.HasSuffix(got, "; its last line: no manifest") {
+	if got := r.Evidence.Problems[0].Text; !strings.HasSuffix(got, "; its last line: no manifest") {
 		t.Errorf("got %q, want the last line of the log", got)
 	}
 }
@@ -249,10 +252,11 @@ func TestAnEntryIsReadable(t *testing.T) {
 }
 
 func TestAnIssueNamesTheReasonForNoVerdict(t *testing.T) {
-	undecided := func(reason string) *runreport.Report {
-		return &runreport.Report{Properties: []check.Result{{Checker: "recovery", Reason: reason}}}
+	undecided := func(reason string) failure.Run {
+		results := []check.Result{{Checker: "recovery", Reason: reason}}
+		return failure.NewRun(check.Unknown, results, nil, "")
 	}
-	items := entryOf(undecided("the helper was lost at 3 s"))
+	items := Entry("", undecided("the helper was lost at 3 s").Problems[0].Failure(), today)
 	for name, c := range map[string]struct {
 		reason string
 		days   int
@@ -263,8 +267,8 @@ func TestAnIssueNamesTheReasonForNoVerdict(t *testing.T) {
 		"expired":         {"the helper was lost at 9 s", 31, 0},
 	} {
 		k, r := paste(t, items, today.AddDate(0, 0, c.days)), undecided(c.reason)
-		row := night.Run{Outcome: failure.Unknown, Problems: evidenceOf(r).Problems}
-		k.Apply(&row, r)
+		row := k.Apply(r)
+		k.Count(row)
 		if seen := k.Tally()[0].Seen; row.Outcome != failure.Unknown || seen != c.seen ||
 			(row.Problems[0].Known != "") != (c.seen > 0) {
 			t.Errorf("%s: got %s with %+v, seen %d times, want unknown, seen %d times, with\n%s",
@@ -286,7 +290,7 @@ func TestDifferentErrorsAreDifferentFailures(t *testing.T) {
 			t.Errorf("%s: new is %q, want %q", err, got, want)
 		}
 		if news(issueFor(former, ""), r) != "" ||
-			!new(failure.Named(cause.ParseID(former))).ShowsIn(*evidenceOf(r)) {
+			!new(failure.Named(cause.ParseID(former))).ShowsIn(r.Evidence) {
 			t.Errorf("%s: the name without the error does not match", err)
 		}
 	}
@@ -301,11 +305,9 @@ func TestAKnownIssueDoesNotCoverUnexaminedKeys(t *testing.T) {
 		for i := range r.Properties {
 			r.Properties[i].Unexamined = unexamined
 		}
-		var row night.Run
-		k.Apply(&row, r)
-		if last := row.Problems[len(row.Problems)-1]; row.Outcome != want ||
-			!strings.Contains(last.Text, unexamined) {
-			t.Errorf("%q: got %v, %q; want %v", unexamined, row.Outcome, last.Text, want)
+		row := k.Apply(r.Evidence)
+		if text := row.Problems[0].Text; row.Outcome != want || !strings.Contains(text, unexamined) {
+			t.Errorf("%q: got %v, %q; want %v", unexamined, row.Outcome, text, want)
 		}
 	}
 }

@@ -79,11 +79,11 @@ func TestAnIssueExcusesOnlyItsReadAndItsFields(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		outcome, problems, _ := issues.match(linkedRun(c.findings))
-		if (outcome == failure.Known) != c.known {
-			t.Errorf("%s: the run is %s", c.why, outcome)
+		run := issues.Apply(*linkedRun(c.findings))
+		if (run.Outcome == failure.Known) != c.known {
+			t.Errorf("%s: the run is %s", c.why, run.Outcome)
 		}
-		if p := problems[0]; c.uncovered != "" && (p.Fields != c.uncovered ||
+		if p := run.Problems[0]; c.uncovered != "" && (p.Fields != c.uncovered ||
 			!strings.HasSuffix(p.Headline, "covers a difference in "+string(c.uncovered)+".")) {
 			t.Errorf("%s: got %q and %q, want the fields %q", c.why, p.Fields, p.Headline, c.uncovered)
 		}
@@ -111,7 +111,7 @@ func TestNoReadFollowsFromAnother(t *testing.T) {
 		}
 	}
 	run = linkedRun([]check.Finding{differing("jobs"), late}, between)
-	outcome, _, _ := issueFor("responses differ: jobs", "").match(run)
+	outcome := issueFor("responses differ: jobs", "").Apply(*run).Outcome
 	isUsers := func(p failure.Problem) bool { return p.Message == "users" }
 	if outcome != failure.Invalid || slices.ContainsFunc(run.Problems, func(p failure.Problem) bool {
 		return isUsers(p) && run.IsFailureOrEffect(&p, cause.ParseID("responses differ: jobs"))
@@ -126,7 +126,7 @@ func TestAFailingRequestDoesNotExplainUncomparedReads(t *testing.T) {
 		{Checker: api.RequestsWork, Validity: check.Invalid, Findings: []check.Finding{
 			{Class: string(class.RequestStoppedWorking), Request: "jobs"}}}}, nil, "")
 	issues := issueFor("request stopped working: jobs", "")
-	if outcome, _, _ := issues.match(&run); outcome != failure.Unknown {
+	if outcome := issues.Apply(run).Outcome; outcome != failure.Unknown {
 		t.Errorf("the run is %s, want unknown", outcome)
 	}
 }

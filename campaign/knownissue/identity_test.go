@@ -12,13 +12,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
-	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // failureNames returns the sorted names of the failures of a run, each with its cause, if any.
@@ -34,7 +32,7 @@ func failureNames(r *runreport.Report) (names []string) {
 
 // offeredEntries returns the known issues that raftcheck offers for a run.
 func offeredEntries(r *runreport.Report) (items string) {
-	for _, p := range failure.Causes(evidenceOf(r).Problems) {
+	for _, p := range failure.Causes(r.Evidence.Problems) {
 		items += Entry("", p.Failure(), today)
 	}
 	return items
@@ -77,7 +75,7 @@ func finish(t *testing.T, path string) (r *runreport.Report, forms []string) {
 	checked, err := run.Check(t.Context(), saved, run.CheckOptions{Timeout: time.Hour})
 	must(err)
 	r = checked.Report()
-	must(checked.PreserveFindings(r, nil))
+	must(checked.PreserveFindings(nil))
 
 	bundle, err := os.Create(filepath.Join(t.TempDir(), "run.zip"))
 	must(err)
@@ -139,7 +137,7 @@ func TestAFailureKeepsItsIdentityBesideAnother(t *testing.T) {
 // countExits counts the exits of processes that belong to a failure.
 func countExits(r *runreport.Report, f failure.Failure) (n int) {
 	for _, p := range f.Problems {
-		for _, found := range r.Evidence().FindingsOf(p) {
+		for _, found := range r.Evidence.FindingsOf(p) {
 			if found.Exit != nil {
 				n++
 			}
@@ -169,7 +167,7 @@ func TestOfferedEntriesAcceptTheirRun(t *testing.T) {
 		if strings.HasPrefix(name, "bug-B27") { // it was too short to increment a counter
 			want = failure.Unknown
 		}
-		if got, _ := paste(t, offeredEntries(r), today).OutcomeOf(r, config.Config{}); got != want {
+		if got := paste(t, offeredEntries(r), today).Apply(r.Evidence).Outcome; got != want {
 			t.Errorf("%s is %v with its entries, want %v:\n%s", name, got, want, offeredEntries(r))
 		}
 	}
@@ -186,35 +184,12 @@ func TestAKnownIssueAcceptsOnlyWhatItsFailureHasBlocked(t *testing.T) {
 		{"stale read", "outage", failure.Unknown},
 		{"no progress", "", failure.Unknown},
 	} {
-		r := runreport.Build(runreport.Input{Verdict: check.Invalid, Results: []check.Result{
-			{Checker: "a", Validity: check.Invalid, Findings: []check.Finding{{Class: c.class}}},
-			{Checker: "b", Validity: check.Unknown, BlockedBy: c.blockedBy},
-			{Checker: "c", Validity: check.Valid},
-		}})
-		if got, _ := paste(t, offeredEntries(r), today).OutcomeOf(r, config.Config{}); got != c.want {
+		r := invalidReport(
+			check.Result{Checker: "a", Validity: check.Invalid, Findings: []check.Finding{{Class: c.class}}},
+			check.Result{Checker: "b", Validity: check.Unknown, BlockedBy: c.blockedBy},
+			check.Result{Checker: "c", Validity: check.Valid})
+		if got := paste(t, offeredEntries(r), today).Apply(r.Evidence).Outcome; got != c.want {
 			t.Errorf("%s, with a checker blocked by %q: got %v, want %v", c.class, c.blockedBy, got, c.want)
-		}
-	}
-}
-
-func TestASearchGetsNoVerdictFromARunThatAKnownIssueHasBlocked(t *testing.T) {
-	for _, c := range []struct {
-		inSearch bool
-		other    check.Result
-		want     failure.Outcome
-	}{
-		{true, check.Result{Validity: check.Unknown, BlockedBy: "outage"}, failure.Unknown},
-		{true, check.Result{Validity: check.Valid}, failure.Known},
-		{false, check.Result{Validity: check.Unknown, BlockedBy: "outage"}, failure.Known},
-	} {
-		r := runreport.Build(runreport.Input{Verdict: check.Invalid, Results: []check.Result{
-			{Checker: "a", Validity: check.Invalid, Findings: []check.Finding{{Class: "node died"}}},
-			c.other,
-		}})
-		row := night.Run{Search: c.inSearch}
-		paste(t, offeredEntries(r), today).Apply(&row, r)
-		if row.Outcome != c.want || len(row.Known) != 1 {
-			t.Errorf("%+v: got %v with the issues %q", c, row.Outcome, row.Known)
 		}
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/former"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -126,55 +125,38 @@ func (i *issue) parse(now time.Time) (err error) {
 	return nil
 }
 
-// evidenceOf returns what a run has shown, before any issues are applied.
-func evidenceOf(r *runreport.Report) *failure.Run {
-	run := r.Evidence()
+// unmarked returns a copy of a run in which no problem is known.
+func unmarked(run failure.Run) *failure.Run {
+	run.Problems = slices.Clone(run.Problems)
 	for i := range run.Problems {
 		run.Problems[i].Known = ""
 	}
-	return run
+	return &run
 }
 
-// active returns the issues that have not expired and could occur in a run. system and workload are
-// as in [issue.appliesTo].
-func (k Issues) active(r *runreport.Report, system, workload string) Issues {
+// active returns the issues that have not expired and could occur in a run.
+func (k Issues) active(run *failure.Run) Issues {
 	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
-		return !i.tally.Ended.IsZero() || !i.appliesTo(r, system, workload)
+		return !i.tally.Ended.IsZero() || !i.appliesTo(run)
 	})
 }
 
-// appliesTo reports whether the issue could occur in a run. system and workload are the names of
-// the run's entries in a suite file, which distinguish two builds of one system, or are empty.
-func (i *issue) appliesTo(r *runreport.Report, system, workload string) bool {
-	inWorkload := i.Workload == "" || i.Workload == r.Run.Workload || i.Workload == workload
-	inSystem := i.System == "" || i.System == r.Run.System || i.System == system
-	return inWorkload && inSystem
+// appliesTo reports whether the issue could occur in a run.
+func (i *issue) appliesTo(run *failure.Run) bool {
+	return (i.Workload == "" || slices.Contains(run.Workloads, i.Workload)) &&
+		(i.System == "" || slices.Contains(run.Systems, i.System))
 }
 
-// matchAndCount applies the issues to an invalid run, and counts each matching issue as seen. It
-// returns the outcome with the known failures disregarded, the problems with Known set, and the
-// names of the matching issues. A problem is known only if all its findings match; otherwise its
-// promise still counts as broken.
-func (k Issues) matchAndCount(run *failure.Run) (failure.Outcome, []failure.Problem, []string) {
-	outcome, problems, matchedIssues := k.match(run)
-	var names []string
-	for _, issue := range k {
-		if slices.Contains(matchedIssues, issue) {
-			issue.tally.Seen++
-			names = append(names, issue.Name)
-		}
-	}
-	return outcome, problems, names
-}
-
-// match is [Issues.matchAndCount] without counting the issues.
-func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Issues) {
+// match applies the issues to an invalid run. It returns the verdict with the known failures
+// disregarded, the problems with Known set, and the matching issues. A problem is known only if all
+// its findings match; otherwise its promise still counts as broken.
+func (k Issues) match(run *failure.Run) (check.Validity, []failure.Problem, Issues) {
 	var matchedIssues Issues
 	var validities []check.Validity
 	var unexamined []check.Result
 	problems := slices.Clone(run.Problems)
 	for _, row := range run.Results {
-		exempt := row.Validity == check.Invalid && run.Outcome == failure.Invalid
+		exempt := row.Validity == check.Invalid
 		for i := range problems {
 			p := &problems[i]
 			isOfRow := p.Checker == row.Checker && p.Property == row.Property
@@ -196,14 +178,11 @@ func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Iss
 			validities = append(validities, check.Valid)
 		}
 	}
-	switch check.Merge(validities...) {
-	case check.Valid:
-		return failure.Known, problems, matchedIssues
-	case check.Invalid:
-		return failure.Invalid, problems, matchedIssues
+	verdict := check.Merge(validities...)
+	if verdict != check.Invalid {
+		problems = append(problems, failure.NewRun(check.Unknown, unexamined, run.Nodes, "").Problems...)
 	}
-	problems = append(problems, failure.NewRun(check.Unknown, unexamined, run.Nodes, "").Problems...)
-	return failure.Unknown, problems, matchedIssues
+	return verdict, problems, matchedIssues
 }
 
 // isBlockedByFailure reports whether a failure of the run is why the promise in row is undecided. A
@@ -321,15 +300,12 @@ func (i *issue) matchesEvidence(f check.Finding, headlines []string, outage []ch
 }
 
 // Exempting returns the name and the "file:line" of the issue that exempts f, a finding of row, or
-// empty strings. system is the name of the system in its suite. The tallies do not change.
+// empty strings.
 func (k Issues) Exempting(
-	system string, r *runreport.Report, row check.Result, f check.Finding,
+	r failure.Run, row check.Result, f check.Finding,
 ) (name, position string) {
-	k = k.active(r, system, "")
-	if len(k) == 0 {
-		return "", ""
-	}
-	run := evidenceOf(r)
+	run := unmarked(r)
+	k = k.active(run)
 	p := run.ProblemOf(f)
 	candidates := k.candidatesFor(run, row, &p)
 	used, uncovered := candidates.matching(run, &p, f, outageOf(run, &p)).cover(f.Fields)
@@ -346,41 +322,31 @@ func (i *issue) matchesPromise(row check.Result) bool {
 		slices.Contains([]string{row.Property, row.Term, row.Checker}, i.Promise)
 }
 
-// Apply counts the run for each issue that could occur in it, and marks the failures of the run
-// that are known. A broken promise counts even if the run was interrupted. If the run has no
-// verdict, an issue may name the reason, but the outcome stays unknown.
-func (k Issues) Apply(runRow *night.Run, rep *runreport.Report) {
-	k.ApplyAs(runRow.System, runRow.Workload, runRow, rep)
-}
-
-// ApplyAs is [Issues.Apply] for a run whose system and workload have these names in a suite file.
-func (k Issues) ApplyAs(system, workload string, runRow *night.Run, rep *runreport.Report) {
-	for _, issue := range k {
-		if issue.appliesTo(rep, system, workload) {
-			issue.tally.Possible++
+// Apply returns a checked run with its known failures marked, and with the resulting outcome.
+// If the run has no verdict, an issue may name the reason, but the outcome stays unknown. Apply may
+// be called concurrently with other methods.
+func (k Issues) Apply(r failure.Run) failure.Run {
+	run := unmarked(r)
+	verdict, problems, matched := run.Verdict, run.Problems, Issues{}
+	switch active := k.active(run); {
+	case len(active) == 0:
+	case run.Verdict == check.Invalid:
+		verdict, problems, matched = active.match(run)
+	case len(problems) > 0:
+		matched = active.explainUnknown(run, &problems[0])
+	}
+	var known []failure.KnownIssue
+	for index, issue := range k {
+		if slices.Contains(matched, issue) {
+			known = append(known, failure.KnownIssue{Index: index, Name: issue.Name})
 		}
 	}
-	k = k.active(rep, system, workload)
-	switch {
-	case rep.Verdict == check.Invalid:
-		runRow.Outcome, runRow.Problems, runRow.Known = k.matchAndCount(evidenceOf(rep))
-		// A search that passes claims to rule out other bugs, so its runs must decide every promise.
-		if runRow.Search && runRow.Outcome == failure.Known && hasUndecidedPromise(rep) {
-			runRow.Outcome = failure.Unknown
-		}
-	case runRow.Outcome == failure.Unknown && len(runRow.Problems) > 0:
-		runRow.Known = k.explainUnknown(evidenceOf(rep), &runRow.Problems[0])
-	}
-}
-
-func hasUndecidedPromise(r *runreport.Report) bool {
-	return slices.ContainsFunc(r.Properties,
-		func(row check.Result) bool { return row.Validity == check.Unknown })
+	return run.WithKnown(known, problems, verdict)
 }
 
 // explainUnknown marks p as known if the Failure of an issue names it. p is the reason why a run
-// has no verdict. The result has the name of that issue, or is nil.
-func (k Issues) explainUnknown(run *failure.Run, p *failure.Problem) []string {
+// has no verdict. The result has that issue, or is nil.
+func (k Issues) explainUnknown(run *failure.Run, p *failure.Problem) Issues {
 	row := check.Result{Checker: p.Checker, Property: p.Property,
 		Term: check.PromiseOf(p.Checker).Term}
 	for _, i := range k {
@@ -389,32 +355,29 @@ func (k Issues) explainUnknown(run *failure.Run, p *failure.Problem) []string {
 		}
 		if re := i.evidence; re == nil || re.MatchString(p.Text) || re.MatchString(run.ReleasedText(p)) {
 			p.Known = i.Name
-			i.tally.Seen++
-			return []string{i.Name}
+			return Issues{i}
 		}
 	}
 	return nil
 }
 
-// Tally returns how often each issue occurred in the runs that it was applied to.
+// Count adds a run to the tallies of the issues that could occur in it, and of those that did. The
+// run must come from [Issues.Apply].
+func (k Issues) Count(run failure.Run) {
+	for index, issue := range k {
+		if len(run.Results) > 0 && issue.appliesTo(&run) {
+			issue.tally.Possible++
+		}
+		if slices.Contains(run.Known, failure.KnownIssue{Index: index, Name: issue.Name}) {
+			issue.tally.Seen++
+		}
+	}
+}
+
+// Tally returns how often each issue occurred in the runs that were counted.
 func (k Issues) Tally() (all []night.KnownIssue) {
 	for _, i := range k {
 		all = append(all, i.tally)
 	}
 	return all
-}
-
-// OutcomeOf returns the outcome of a single run with its known failures disregarded, and the names
-// of the issues that matched. cfg has the settings of the run.
-func (k Issues) OutcomeOf(r *runreport.Report, cfg config.Config) (failure.Outcome, []string) {
-	outcome, _, names := k.active(r, cfg.SuiteSystem, cfg.SuiteWorkload).matchAndCount(evidenceOf(r))
-	return outcome, names
-}
-
-// Mark returns the problems of an invalid run with these settings, with Known set. The tallies do
-// not change, so it may be called concurrently with other methods.
-func (k Issues) Mark(r *runreport.Report, cfg config.Config) []failure.Problem {
-	_, problems, _ := k.active(r, cfg.SuiteSystem, cfg.SuiteWorkload).match(evidenceOf(r))
-	return slices.DeleteFunc(problems,
-		func(p failure.Problem) bool { return p.Outcome != failure.Invalid })
 }

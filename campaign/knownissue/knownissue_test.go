@@ -8,7 +8,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -26,14 +25,13 @@ func TestAKnownIssueNamesItsPromiseByAnyOfItsNames(t *testing.T) {
 // TestKnownFailureCoversAllItsFindings has a failure with findings of several checkers, and with
 // effects that are failures of their own in other runs.
 func TestKnownFailureCoversAllItsFindings(t *testing.T) {
-	run := func(classes ...string) *runreport.Report {
-		r := &runreport.Report{Verdict: check.Invalid,
-			Properties: []check.Result{{Validity: check.Valid}}}
+	run := func(classes ...string) failure.Run {
+		results := []check.Result{{Validity: check.Valid}}
 		for _, class := range classes {
-			r.Properties = append(r.Properties, check.Result{Checker: "checker of " + class,
+			results = append(results, check.Result{Checker: "checker of " + class,
 				Validity: check.Invalid, Findings: []check.Finding{{Class: class}}})
 		}
-		return r
+		return failure.NewRun(check.Invalid, results, nil, "")
 	}
 	for _, c := range []struct {
 		failure string
@@ -49,7 +47,7 @@ func TestKnownFailureCoversAllItsFindings(t *testing.T) {
 		{"node crashed", []string{"node panicked", "stale read"}, failure.Invalid},
 	} {
 		known := issueFor(c.failure, "")
-		if got, _, _ := known.matchAndCount(evidenceOf(run(c.classes...))); got != c.want {
+		if got := known.Apply(run(c.classes...)).Outcome; got != c.want {
 			t.Errorf("%s, %q: the run is %s, want %s", c.failure, c.classes, got, c.want)
 		}
 	}
@@ -72,4 +70,24 @@ func TestThePromiseOfAnIssueHasEitherKey(t *testing.T) {
 // issueFor returns one issue with the keys "failure" and "finding".
 func issueFor(failure, finding string) Issues {
 	return Issues{{Name: "#1", failure: cause.ParseID(failure), finding: cause.ParseID(finding)}}
+}
+
+func TestAStaleReadMayBeAKnownLoss(t *testing.T) {
+	results := []check.Result{{Checker: "linearizability", Validity: check.Invalid,
+		Findings: []check.Finding{{Class: "stale read"}}}}
+	for name, want := range map[string]bool{"lost update": true, "node crashed": false} {
+		k := issueFor(name, "")
+		soFar := k.Apply(failure.NewRun(check.Invalid, results, nil, ""))
+		if got := k.MayExplain(&soFar, &soFar.Problems[0]); got != want {
+			t.Errorf("a known %s may explain a stale read: got %t", name, got)
+		}
+	}
+}
+
+func TestEntriesWithOneNameAreCountedApart(t *testing.T) {
+	k := append(issueFor("node crashed", ""), issueFor("stale read", "")...)
+	k.Count(k.Apply(stored(t, finding("stale read", "n1", "old")).Evidence))
+	if got := k.Tally(); got[0].Seen != 0 || got[1].Seen != 1 || got[0].Possible != 1 {
+		t.Errorf("got %+v, want only the second entry to be seen", got)
+	}
 }

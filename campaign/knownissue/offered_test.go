@@ -13,7 +13,6 @@ import (
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
-	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 var release = flag.String("release", "", "record the entries that this commit offers")
@@ -92,8 +91,7 @@ func TestOfferedEntriesStillMatch(t *testing.T) {
 			}
 			entries++
 			k := paste(t, all[name], today)
-			row := night.Run{Outcome: evidenceOf(r).Outcome, Problems: evidenceOf(r).Problems}
-			if k.Apply(&row, r); row.Outcome == failure.Invalid || len(row.Known) == 0 {
+			if row := k.Apply(r.Evidence); row.Outcome == failure.Invalid || len(row.Known) == 0 {
 				t.Errorf("%s is %v with %+v, in spite of the entry of %s:\n%s", name, row.Outcome,
 					row.Problems, commit, all[name])
 			}

@@ -7,8 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
-	"github.com/raftcheck/raftcheck/report/runreport"
-	"github.com/raftcheck/raftcheck/triage/night"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // formerly returns a finding about key k0 with former names.
@@ -84,7 +83,7 @@ func TestAnIssueMatchesWhatItNames(t *testing.T) {
 			t.Errorf("%s, %v: new is %q, want %q", c.keys, c.found, got, c.want)
 		}
 		last := c.found[len(c.found)-1]
-		if name, _ := k.Exempting("", r, r.Properties[1], last); (name != "") != (c.want == "") {
+		if name, _ := k.Exempting(r.Evidence, r.Properties[1], last); (name != "") != (c.want == "") {
 			t.Errorf("%s: %s is exempted by %q, but new is %q", c.keys, last.Class, name, c.want)
 		}
 	}
@@ -97,10 +96,9 @@ func TestARewordedReasonMatchesByItsCode(t *testing.T) {
 		"failure: old 7 words":                       check.Invalid,
 		"evidence: ^old 7":                           check.Invalid,
 	} {
-		r := &runreport.Report{Verdict: verdict, Properties: []check.Result{
-			{Checker: "c", Validity: verdict, Reason: "new 7 words", Code: "old 7 words"}}}
-		row := night.Run{Outcome: evidenceOf(r).Outcome, Problems: evidenceOf(r).Problems}
-		paste(t, "  - {name: x, until: 2999-01-01, "+keys+"}", today).Apply(&row, r)
+		r := failure.NewRun(verdict, []check.Result{
+			{Checker: "c", Validity: verdict, Reason: "new 7 words", Code: "old 7 words"}}, nil, "")
+		row := paste(t, "  - {name: x, until: 2999-01-01, "+keys+"}", today).Apply(r)
 		if len(row.Known) != 1 {
 			t.Errorf("%s does not match %+v", keys, row.Problems)
 		}
@@ -108,9 +106,8 @@ func TestARewordedReasonMatchesByItsCode(t *testing.T) {
 }
 
 func TestAProblemQuotesItsNewFinding(t *testing.T) {
-	var row night.Run
-	paste(t, "  - {name: x, evidence: gap at 7, until: 2999-01-01}", today).
-		Apply(&row, stored(t, logged(t, "panic: gap at 7\npanic: gap at 8\n")))
+	row := paste(t, "  - {name: x, evidence: gap at 7, until: 2999-01-01}", today).
+		Apply(stored(t, logged(t, "panic: gap at 7\npanic: gap at 8\n")).Evidence)
 	if p := row.Problems[0]; p.Quote != "gap at 8" || !strings.Contains(p.Headline, p.Quote) {
 		t.Errorf("got %+v, want the second panic", p)
 	}

@@ -189,7 +189,7 @@ func countExempt(t *testing.T, path string, rep *runreport.Report, property stri
 			continue
 		}
 		for _, f := range row.Findings {
-			if name, _ := issues.Exempting("", rep, row, f); name != "" {
+			if name, _ := issues.Exempting(rep.Evidence, row, f); name != "" {
 				n++
 			}
 			all++

@@ -131,8 +131,8 @@ func failedRun(t *testing.T) string {
 	}
 	var res run.Result
 	synctest.Test(t, func(t *testing.T) { res = run.Do(t.Context(), q) }) // so that it has one outcome
-	if res.Verdict != check.Invalid {
-		t.Fatalf("the run is %v: %v", res.Verdict, res.Failure)
+	if res.Checked.Verdict != check.Invalid {
+		t.Fatalf("the run is %v: %v", res.Checked.Verdict, res.Failure)
 	}
 	write(t, filepath.Join(res.Dir, "replays.json"),
 		fmt.Sprintf(`{"failures": {"lost update": {"invalid": %d, "valid": %d}}}`,

@@ -153,7 +153,8 @@ func (t *Trial) isNew(p failure.Problem) bool {
 
 func (t *Trial) recordRun(q run.Request, res run.Result) {
 	e := res.Evidence()
-	showsNothing := e.Outcome == failure.NotRun && !slices.ContainsFunc(t.Target.OthersIn(e), t.isNew)
+	isStopped := e.Outcome == failure.NotRun || res.Interrupted
+	showsNothing := isStopped && !slices.ContainsFunc(t.Target.OthersIn(e), t.isNew)
 	endedTooSoon := e.IsUnfinishedLoss([]cause.ID{t.Target.Name}) && !t.Target.ShowsIn(e)
 	if showsNothing || endedTooSoon {
 		t.discardRun(res)

@@ -179,7 +179,7 @@ func (s *commitSearch) find(ctx context.Context) (found Result, err error) {
 // runEnded records a run of the revision at a position. It keeps the run only if it is invalid or
 // raftcheck itself failed in it, since there may be hundreds of runs.
 func (s *commitSearch) runEnded(index int, res run.Result) error {
-	evidence := s.Options.EvidenceOf(res)
+	evidence := res.Evidence()
 	if o := evidence.Outcome; o != failure.Invalid && o != failure.Failed {
 		if err := runsdir.Remove(res.Dir); err != nil {
 			return err

@@ -87,7 +87,8 @@ func Retract(storeDir string) error {
 
 // isComplete reports whether a run had a verdict, and its clients worked until the time limit.
 func isComplete(r run.Result) bool {
-	return (r.Outcome().HasVerdict() || onlyMeasures(r)) && !r.Cut && r.EndedBy.IsZero() &&
+	hasVerdict := r.Outcome().HasVerdict() || r.Checked.Verdict == check.Invalid
+	return (hasVerdict || onlyMeasures(r)) && !r.Cut && !r.Interrupted && r.EndedBy.IsZero() &&
 		r.Boot == nil
 }
 

@@ -12,7 +12,7 @@ import (
 func TestARunWithoutFaultsMeasuresSpeedAlthoughItComparesNoRead(t *testing.T) {
 	rows := []check.Result{{Validity: check.Valid}, {Code: api.NotTwoStates}, {Code: "another reason"}}
 	for n, want := range map[int]bool{1: false, 2: true, 3: false} {
-		res := run.Result{Verdict: check.Unknown, Report: &runreport.Report{Properties: rows[:n]}}
+		res := run.Result{Report: &runreport.Report{Properties: rows[:n]}}
 		if got := isComplete(res); got != want {
 			t.Errorf("with %+v: got %t", rows[:n], got)
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
@@ -166,7 +167,7 @@ func (f *failoverPairs) samples(d disruption) (all []sample) {
 func (f *failoverPairs) roundsUnmeasuredOnOld(d disruption) (n int) {
 	for _, p := range f.endedPairs {
 		onOld, onNew := p.runs[oldSide], p.runs[newSide]
-		if onOld.Outcome() != failure.Invalid || onNew.Outcome() != failure.Valid {
+		if onOld.Checked.Verdict != check.Invalid || onNew.Outcome() != failure.Valid {
 			continue
 		}
 		for round := range rounds {

@@ -167,7 +167,7 @@ func examineFsync(_ context.Context, a *attempt) (controlCriteria, error) {
 	switch {
 	case powerIndex < 0:
 		return withFixedOutcome(tryAgain(undecided("the power failure did not take effect"))), nil
-	case a.res.Verdict == check.Invalid:
+	case a.res.Checked.Verdict == check.Invalid:
 		o = undecided("the run failed, but not because writes were lost")
 	case !wroteBefore(h, faults[powerIndex].From):
 		o = undecided("no write succeeded before the power failure, so there was nothing to lose")

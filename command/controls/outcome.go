@@ -95,7 +95,7 @@ func (a *attempt) outcomeOfFinding(row check.Result, f check.Finding) outcome {
 			text:   fmt.Sprintf("%s is waived, which hides the finding: %s", name, found),
 			advice: fmt.Sprintf("%s: do not waive %s", place, name)}
 	}
-	if name, place := a.setup.Known.Exempting(a.setup.System, a.res.Report, row, f); name != "" {
+	if name, place := a.setup.Known.Exempting(a.res.Checked, row, f); name != "" {
 		return outcome{result: night.ControlMissed, known: name,
 			text:   fmt.Sprintf("the known issue %q hides the finding: %s", name, found),
 			advice: fmt.Sprintf("%s: narrow the entry %q, or remove it", place, name)}

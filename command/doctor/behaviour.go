@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/runreport"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // behaviour is what the history of the short run shows about the cluster.
@@ -84,7 +85,7 @@ func (sc *SystemCheck) diagnose() {
 	sc.diagnoseFailover()
 	sc.diagnoseLeaderName()
 	sc.diagnoseStatusFields()
-	if len(crashes(sc.Report))+len(sc.findings) > 0 { // that explains skipped faults and timeouts
+	if sc.hasCrash() || len(sc.findings) > 0 { // that explains skipped faults and timeouts
 		return
 	}
 	for _, f := range sc.Report.Faults {
@@ -96,7 +97,7 @@ func (sc *SystemCheck) diagnose() {
 			sc.addProblem("%s on %s was %s: %s; check %s", f.Name, f.Target, f.Outcome, f.Reason, keys)
 		}
 	}
-	if sc.Verdict != check.Invalid { // else the report says what the store has done
+	if sc.Checked.Verdict != check.Invalid { // else the report says what the store has done
 		sc.problems = append(sc.problems, sc.Report.Timeouts...)
 	}
 }
@@ -122,8 +123,7 @@ func (sc *SystemCheck) diagnoseServing() {
 	sc.addFact("clients", "%s served reads; %s served writes", phrase.List(readers),
 		phrase.List(writers))
 	onlyOneServed := len(readers) == 1 && slices.Equal(readers, writers) && len(sc.reads) > 1
-	nodesCrashed := sc.Report != nil && len(crashes(sc.Report)) > 0
-	if onlyOneServed && !nodesCrashed && !sc.file.Has("serves") {
+	if onlyOneServed && !sc.hasCrash() && !sc.file.Has("serves") {
 		sc.set("serves", "leader", "followers refused all requests; remove this if they should serve")
 	}
 }
@@ -155,7 +155,7 @@ func (sc *SystemCheck) diagnoseReads() {
 			"store promises only eventual or sequential reads")
 	case firstStaleRead != history.Never:
 		sc.addFact("reads", "some were stale, but only after a fault; that is likely a bug")
-	case sc.Verdict == check.Valid && sc.header.Reads == "": // the reads of a log may lag
+	case sc.Checked.Verdict == check.Valid && sc.header.Reads == "": // the reads of a log may lag
 		sc.addFact("reads", "none was stale")
 	}
 }
@@ -165,4 +165,10 @@ func (sc *SystemCheck) followsFault(at time.Duration) bool {
 	return slices.ContainsFunc(sc.Report.Faults, func(f runreport.Fault) bool {
 		return f.Outcome != runreport.Skipped && f.From <= at
 	})
+}
+
+// hasCrash reports whether a node has crashed in the run.
+func (sc *SystemCheck) hasCrash() bool {
+	return slices.ContainsFunc(sc.Checked.Problems,
+		func(p failure.Problem) bool { return p.Outcome == failure.Invalid && crashes().Has(&p) })
 }

@@ -5,14 +5,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/campaign/knownissue"
 	builds "github.com/raftcheck/raftcheck/command/compare"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/settings"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -32,12 +30,9 @@ const (
 // Doctor's run waives outageCheckers, since their limits depend on keys that it has yet to measure.
 var outageCheckers = []string{"availability", "recovery", "degradation", "stable-leader"}
 
-// crashes returns the crashes in a report. They end the run, since no failover can be expected
-// once a node is lost.
-func crashes(r *runreport.Report) []failure.Problem {
-	return slices.DeleteFunc(knownissue.Issues{}.Unexplained("", r),
-		func(p failure.Problem) bool { return p.Checker != check.NodeHealth{}.Name() })
-}
+// crashes selects the crashes of nodes. They end the run, since no failover can be expected once a
+// node is lost.
+func crashes() *failure.Selection { return &failure.Selection{Checker: check.NodeHealth{}.Name()} }
 
 // failoverSteps returns the steps that kill and isolate the leader, or else a step that restarts a
 // node. With inTurn, they kill each voter in turn, since it is not known which one leads.

@@ -210,7 +210,7 @@ func (rc *requestCheck) reportFailure(
 	}
 	opts.Config.SystemSpec = rc.text
 	if q, err := env.Request(run.StoryPlan(opts.Config, story.Of(steps))); err == nil {
-		q.EndsEarlyFor = crashes
+		q.EndsEarlyFor = crashes()
 		if sc, _ := opts.runQuietly(ctx, q); sc.Outcome() == failure.Invalid {
 			rc.addFinding("%s: %.200s\n  raftcheck replay %s", when, sc.Report.Headline,
 				shell.Quote(sc.Dir))

@@ -108,7 +108,7 @@ func (opts Options) shortRun(
 		if err != nil {
 			return &SystemCheck{Result: run.Result{Failure: err}}
 		}
-		q.EndsEarlyFor = crashes
+		q.EndsEarlyFor = crashes()
 		return opts.run(ctx, q)
 	}
 	sc := runWith(append(failoverSteps(q.Spec, false), adminSteps(&q.Spec)...))

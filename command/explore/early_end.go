@@ -5,7 +5,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -39,21 +38,10 @@ func (e *earlyEnds) recordEarlyEnd(r *Run) {
 // endsEarlyFor returns [run.Request.EndsEarlyFor] for the generated run with a seed. A failure that
 // has ended a run ends only a random half of the later runs. Otherwise a frequent failure would
 // hide every bug that needs the rest of the plan.
-func (s *Search) endsEarlyFor(seed uint64) func(*runreport.Report) []failure.Problem {
-	ignored := slices.Clone(s.refuted)
+func (e *earlyEnds) endsEarlyFor(seed uint64) *failure.Selection {
+	ignored := slices.Clone(e.refuted)
 	if seed%2 == 0 {
-		ignored = append(ignored, s.confirmed...)
+		ignored = append(ignored, e.confirmed...)
 	}
-	return s.endOnFailures(func(name cause.ID) bool { return !slices.Contains(ignored, name) })
-}
-
-// endOnFailures returns a [run.Request.EndsEarlyFor] that ends a run at any failure for which
-// wanted returns true, unless the failure is a known issue.
-func (s *Search) endOnFailures(
-	wanted func(name cause.ID) bool,
-) func(*runreport.Report) []failure.Problem {
-	return func(soFar *runreport.Report) []failure.Problem {
-		return slices.DeleteFunc(s.Known.Unexplained(s.System, soFar),
-			func(p failure.Problem) bool { return !wanted(p.Failure()) })
-	}
+	return &failure.Selection{Except: ignored}
 }

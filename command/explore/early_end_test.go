@@ -39,8 +39,8 @@ func searchCrashes(t *testing.T, issues knownissue.Issues) (runs []Run, printed 
 	cfg.Runtime, cfg.Fake, cfg.Store = "fake", "crash", t.TempDir()
 	cfg.TimeLimit, cfg.Rate, cfg.Faults = 30*time.Second, 50, []string{"partition-leader"}
 	var out strings.Builder
-	s := Search{Space: Space{Base: cfg}, Known: issues, Request: Requests(run.Env{}),
-		Campaign: campaign.Campaign{Progress: &out}}
+	s := Search{Space: Space{Base: cfg}, Known: issues,
+		Request: Requests(run.Env{Known: issues}), Campaign: campaign.Campaign{Progress: &out}}
 	s.Generate = func(n int) run.Plan {
 		cfg.Seed = uint64(n)
 		return run.Plan{Config: cfg}
@@ -83,21 +83,12 @@ func TestAKnownIssueEndsNoRun(t *testing.T) {
 	}
 }
 
-func TestAStaleReadMayBeAKnownLoss(t *testing.T) {
-	soFar := invalidRun("linearizability", "stale read").Report
-	for issue, want := range map[string]int{"lost update": 0, "node crashed": 1} {
-		s := Search{System: "fake", Known: knownFailure(t, issue)}
-		if got := s.endsEarlyFor(1)(soFar); len(got) != want {
-			t.Errorf("with a known %s, the run ends for %+v", issue, got)
-		}
-	}
-}
-
 func TestAFailureEndsOnlyOneRunInVain(t *testing.T) {
 	s := Search{Ended: func(Run) {}}
 	s.recordRun(FoundFailure{}, Run{Result: run.Result{EndedBy: cause.ParseID("stale read"),
 		Report: &runreport.Report{}}})
-	if got := s.endsEarlyFor(1)(invalidRun("linearizability", "stale read").Report); len(got) > 0 {
-		t.Errorf("the next run ends for %+v", got)
+	p := invalidRun("linearizability", "stale read").Checked.Problems[0]
+	if s.endsEarlyFor(1).Has(&p) {
+		t.Errorf("the next run ends for %+v", p)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/notice"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/night"
@@ -21,10 +22,10 @@ func TestEachVariantOfAFailureKeepsARun(t *testing.T) {
 		var kept []bool
 		s := Search{Ended: func(r Run) { kept = append(kept, r.Keep) }}
 		fail := func(why string) {
-			res := invalidRun("c", class)
-			res.Report.Properties[0].Findings[0].Text = fmt.Sprintf(format, why, len(kept))
-			res.Report.Upgrade() // derives the fields from the text
-			s.recordRun(FoundFailure{}, Run{Result: res})
+			v := check.Verdict{Results: []check.Result{broken("c", class)}}
+			v.Results[0].Findings[0].Text = fmt.Sprintf(format, why, len(kept))
+			v.Upgrade() // derives the fields from the text
+			s.recordRun(FoundFailure{}, Run{Result: resultOf(check.Invalid, v.Results...)})
 		}
 		for _, why := range []string{"torn", "torn", "torn", "torn", "empty", "empty"} {
 			fail(why)

@@ -161,7 +161,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 		s.replayQueue = s.replayQueue[1:]
 		q, err := s.Request(f.Plan)
 		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
-		q.EndsEarlyFor = s.endOnFailures(func(name cause.ID) bool { return name == f.Name() })
+		q.EndsEarlyFor = &failure.Selection{Only: f.Name()}
 		return s.job(q, func(res run.Result) { s.recordReplay(f, res) }), err
 	}
 	failedFast := s.FailFast && len(s.Failures) > 0
@@ -200,7 +200,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 func (s *Search) job(q run.Request, record func(run.Result)) *campaign.Job {
 	onEnd := func(res run.Result) {
 		e := res.Evidence()
-		counts := e.Outcome != failure.NotRun || s.showsUnseenFailure(res)
+		counts := e.Outcome != failure.NotRun && !res.Interrupted || s.showsUnseenFailure(res)
 		if counts && !e.IsUnfinishedLoss(s.seenFailures) {
 			record(res)
 		} else if s.Interrupted != nil {

@@ -15,15 +15,25 @@ import (
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/run/runtest"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
+// broken returns the result of a checker that reported a finding.
+func broken(checker, class string) check.Result {
+	return check.Result{Checker: checker, Validity: check.Invalid,
+		Findings: []check.Finding{{Class: class}}}
+}
+
+// resultOf returns the result of a run with this verdict.
+func resultOf(verdict check.Validity, results ...check.Result) run.Result {
+	return runtest.Result(run.Request{}, &runreport.Report{Verdict: verdict, Properties: results})
+}
+
 // invalidRun returns the result of a run in which a checker reported a finding.
-func invalidRun(checker, class string) run.Result {
-	return run.Result{Verdict: check.Invalid, Report: &runreport.Report{Verdict: check.Invalid,
-		Properties: []check.Result{{Checker: checker, Validity: check.Invalid,
-			Findings: []check.Finding{{Class: class}}}}}}
+func invalidRun(checker, class string, more ...check.Result) run.Result {
+	return resultOf(check.Invalid, append([]check.Result{broken(checker, class)}, more...)...)
 }
 
 func TestFailuresAreGroupedByCause(t *testing.T) {
@@ -37,7 +47,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 	for _, res := range []run.Result{invalidRun("linearizability", "stale read"),
 		invalidRun("set", "lost element"),
 		invalidRun("linearizability", "non-monotonic read"),
-		{Verdict: check.Valid, Report: &runreport.Report{}}} {
+		resultOf(check.Valid)} {
 		s.recordRun(FoundFailure{}, Run{Result: res})
 	}
 	if diff := cmp.Diff([]string{"stale read", "lost update"}, fresh); diff != "" {
@@ -61,9 +71,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 	s := Search{Outcomes: map[failure.Outcome]int{}, Ended: func(Run) {}}
 	crash := invalidRun("node-health", "node panicked")
-	both := invalidRun("node-health", "node panicked")
-	both.Report.Properties = append(both.Report.Properties,
-		invalidRun("linearizability", "stale read").Report.Properties...)
+	both := invalidRun("node-health", "node panicked", broken("linearizability", "stale read"))
 	for _, res := range []run.Result{crash, both, crash} {
 		s.recordRun(FoundFailure{}, Run{Result: res})
 	}
@@ -111,7 +119,7 @@ func TestFailFastWithoutReplaysInterruptsTheOtherRuns(t *testing.T) {
 	}{
 		{"a find", 0, invalidRun("linearizability", "stale read"), true},
 		{"a failure that is to be repeated", 1, invalidRun("linearizability", "stale read"), false},
-		{"a valid run", 0, run.Result{Verdict: check.Valid, Report: &runreport.Report{}}, false},
+		{"a valid run", 0, resultOf(check.Valid), false},
 	} {
 		stopped := false
 		s := Search{Replays: c.replays, FailFast: true, Outcomes: map[failure.Outcome]int{},
@@ -160,9 +168,8 @@ func TestSettingsThatPreventBootAreDropped(t *testing.T) {
 func TestAFrequentFailureDoesNotHideARareSymptom(t *testing.T) {
 	var kept []bool
 	s := Search{Ended: func(r Run) { kept = append(kept, r.Keep) }}
-	frequent, both := invalidRun("leaders", "two leaders"), invalidRun("leaders", "two leaders")
-	both.Report.Properties = append(both.Report.Properties,
-		invalidRun("set", "lost element").Report.Properties...)
+	frequent := invalidRun("leaders", "two leaders")
+	both := invalidRun("leaders", "two leaders", broken("set", "lost element"))
 	for _, res := range []run.Result{frequent, frequent, frequent, frequent, both} {
 		s.recordRun(FoundFailure{}, Run{Result: res})
 	}
@@ -193,10 +200,9 @@ func TestFirstReplayOfAFailureGetsNewContainers(t *testing.T) {
 			return run.Request{}, nil
 		}}
 	failed := invalidRun("linearizability", "stale read")
-	failed.Report.Run.ReusedContainers = true
+	failed.Checked.ReusedContainers = true
 	s.recordRun(FoundFailure{}, Run{Result: failed})
-	passed := run.Result{Verdict: check.Valid, Report: &runreport.Report{Verdict: check.Valid,
-		Properties: []check.Result{{Checker: "linearizability", Validity: check.Valid}}}}
+	passed := resultOf(check.Valid, check.Result{Checker: "linearizability", Validity: check.Valid})
 	for i, res := range []run.Result{passed, failed} {
 		job, err := s.Next()
 		if err != nil || job.Request.NewContainers != (i == 0) {
@@ -239,8 +245,7 @@ func TestThePurestRunIsKeptAndReplayed(t *testing.T) {
 		for n := range maxExamples + 1 {
 			res := invalidRun("linearizability", "stale read")
 			if n < maxExamples {
-				res.Report.Properties = append(res.Report.Properties,
-					invalidRun("versions", "phantom value").Report.Properties...)
+				res = invalidRun("linearizability", "stale read", broken("versions", "phantom value"))
 			}
 			s.recordRun(FoundFailure{Number: n}, Run{Result: res})
 		}

@@ -173,7 +173,7 @@ func (s *planShrinker) recordError(ctx context.Context, err error) {
 // recordRun prints a run of a candidate, and reports whether to keep it. It calls count unless the
 // run was interrupted, or the budget cut it before it showed the failure.
 func (s *planShrinker) recordRun(c *run.Plan, res run.Result, count func()) (keep bool) {
-	evidence := s.opts.EvidenceOf(res)
+	evidence := res.Evidence()
 	others := slices.DeleteFunc(s.target.OthersIn(evidence),
 		func(p failure.Problem) bool { return p.Known != "" })
 	switch {

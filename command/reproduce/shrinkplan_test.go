@@ -5,7 +5,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -41,8 +40,7 @@ func TestOtherFailuresOfASmallerPlanDoNotCount(t *testing.T) {
 		{"nothing was shown", []check.Result{row("disk", check.Invalid, "not saved")},
 			row("disk", check.Invalid), true},
 	} {
-		res := run.Result{Verdict: check.Invalid,
-			Report: &runreport.Report{Verdict: check.Invalid, Properties: tc.rows}}
+		res := run.Result{Checked: failure.NewRun(check.Invalid, tc.rows, nil, "")}
 		name := tc.broken.Checker
 		if len(tc.broken.Findings) > 0 {
 			name = tc.broken.Findings[0].Class

@@ -66,8 +66,7 @@ func TestReleasedKnownIssuesAreFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	outcome, by := issues.OutcomeOf(checked.Report(), run.SettingsOf(checked.History.Header))
-	if outcome != failure.Known || len(by) != 3 {
-		t.Errorf("the run is %s, known as %q, want all three", outcome, by)
+	if r := issues.Apply(checked.Evidence); r.Outcome != failure.Known || len(r.Known) != 3 {
+		t.Errorf("the run is %s, known as %v, want all three", r.Outcome, r.Known)
 	}
 }

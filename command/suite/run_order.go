@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/report/render"
@@ -163,8 +164,7 @@ func (s *suite) reapplyKnown(old *night.Run) error {
 	if err := output.ReadState(path, &rep); err != nil || rep.Schema == 0 {
 		return err
 	}
-	suitereport.Tell(old, &rep)
-	s.known.Apply(old, &rep)
+	resultfiles.RefillRow(old, &rep, s.known)
 	return nil
 }
 

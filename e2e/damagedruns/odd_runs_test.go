@@ -10,7 +10,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
-	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -42,12 +41,7 @@ func oddRuns() []oddity {
 			reasons: []string{"a failure ended the run early"},
 			configure: func(c *config.Config, q *run.Request) {
 				c.TimeLimit, c.Rate = 25*time.Second, 6
-				q.EndsEarlyFor = func(r *runreport.Report) []failure.Problem {
-					if r.Evidence().Outcome != failure.Invalid {
-						return nil
-					}
-					return r.Evidence().Problems
-				}
+				q.EndsEarlyFor = &failure.Selection{}
 			}},
 		{trait: trait{name: "nothing"}, needsBug: api.SameResponses,
 			reasons: []string{"the nodes gave different responses"}},

@@ -73,7 +73,7 @@ func runShop(t *testing.T, seed uint64, o oddity, bugs ...trait) failure.Run {
 	}
 	d := draftOf(historyOf(t, res))
 	o.edit(d)
-	return run.EvidenceFromHistory(d.history(), *d.judge(t), nil, nil)
+	return run.Evaluate(d.history(), *d.judge(t), nil, nil)
 }
 
 // targetsOf returns the failures that a bug causes. The run of the fixed shop must pass for each.

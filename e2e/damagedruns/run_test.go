@@ -87,8 +87,8 @@ func record(t *testing.T, workload string, seed uint64, bug ...trait) *draft {
 		first = "membership-replace"
 	}
 	res := do(t, run.Request{Spec: specFor(t, cfg, workload, fmt.Sprintf(plan, first), system)})
-	if bug == nil && res.Verdict != check.Valid {
-		t.Fatalf("a correct store: got %v, want valid\n%s", res.Verdict, reportOf(res))
+	if bug == nil && res.Checked.Verdict != check.Valid {
+		t.Fatalf("a correct store: got %v, want valid\n%s", res.Checked.Verdict, reportOf(res))
 	}
 	return draftOf(historyOf(t, res))
 }

@@ -148,7 +148,7 @@ type Exit struct {
 type LogQuote struct {
 	// Number counts from 1. It is 0 if it is not known.
 	Number int `json:"number,omitempty"`
-	// Time is when the node logged the line, if that is known. Only reports set it.
+	// Time is when the node logged the line, if that is known. Checkers do not set it.
 	Time time.Duration `json:"time_ns,omitempty"`
 	// Line is the line, or the beginning of a long line. An event of a trace has only a Number.
 	Line string `json:"line"`

@@ -29,11 +29,14 @@ func Traces() (all []Checker) {
 	return all
 }
 
+// ReexecutionName is the name of the checker that [Reexecution] returns.
+const ReexecutionName = "re-execution"
+
 // Reexecution returns a checker that replays the Raft log from the nodes' traces on a model of the
 // store, and compares the responses that clients got with the model. effects translates the
 // workload's operations into reads and changes of keys.
 func Reexecution(effects Effects) Checker {
-	return traceChecker{"re-execution", "the log, executed again, gives every client's answer",
+	return traceChecker{ReexecutionName, "the log, executed again, gives every client's answer",
 		"log replay", Safety,
 		func(in *Input, traces *trace.Set) (trace.Result, error) {
 			return traces.Replay(in.History, trace.Effects(effects))

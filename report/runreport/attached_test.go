@@ -13,7 +13,7 @@ import (
 func TestReportsDescribeARunningCluster(t *testing.T) {
 	h := &history.History{Header: history.Header{Nodes: []string{"n1"},
 		Attached: &history.Attached{Endpoints: map[string]string{"n1": "db1.example:2379"}}}}
-	r := Build(Input{History: h, Dir: fstest.MapFS{},
+	r := build(sample{History: h, Dir: fstest.MapFS{},
 		Results: []check.Result{{Checker: "node-health", Validity: check.NotObservable}}})
 	for format, write := range map[string]func(io.Writer) error{
 		"HTML": r.WriteHTML, "JSON": r.WriteJSON, "Markdown": r.WriteMarkdown,

@@ -28,7 +28,7 @@ func TestARedirectedWriteIsNamedAndNotWaivedAway(t *testing.T) {
 }
 
 func TestTheSimplestFindingComesFirstAndAdviceLast(t *testing.T) {
-	r := Build(Input{Verdict: check.Invalid, KeptReads: "eventual", Results: []check.Result{
+	r := build(sample{Verdict: check.Invalid, KeptReads: "eventual", Results: []check.Result{
 		{Checker: "a", Validity: check.Invalid, Findings: []check.Finding{
 			{Class: "G-single-realtime", Text: "Long.", Ops: []int64{1, 2, 3, 4}}}},
 		{Checker: "b", Validity: check.Invalid, Findings: []check.Finding{
@@ -50,9 +50,10 @@ func TestTheSimplestFindingComesFirstAndAdviceLast(t *testing.T) {
 }
 
 func TestAWaitThatTimedOutIsReportedInAValidRun(t *testing.T) {
-	r := Build(Input{Verdict: check.Valid, History: &history.History{Complete: true, Ops: history.List(
-		history.Op{Process: history.Observer, Type: history.Info, F: "gave_up", Time: 30 * time.Second,
-			Value: []byte(`{"what":"n3 to answer","length_ns":10000000000}`)})}})
+	r := build(sample{Verdict: check.Valid, History: &history.History{Complete: true,
+		Ops: history.List(
+			history.Op{Process: history.Observer, Type: history.Info, F: "gave_up", Time: 30 * time.Second,
+				Value: []byte(`{"what":"n3 to answer","length_ns":10000000000}`)})}})
 	var text, page, bug strings.Builder
 	for _, err := range []error{r.WriteText(&text, Options{Brief: true}), r.WriteHTML(&page),
 		r.WriteMarkdown(&bug)} {

@@ -12,24 +12,24 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logtimes"
 	"github.com/raftcheck/raftcheck/harness/timeline"
-	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // threeBugs is a run with an early stale read and two panics, of which the second keeps its node
 // down. Only the logs have the times of the panics.
-func threeBugs() Input {
+func threeBugs() sample {
 	start, dir := time.Unix(1000, 0), fstest.MapFS{}
 	panicked := func(node, line string, at time.Duration) check.Finding {
 		dir["nodes/"+node+".log"] = &fstest.MapFile{Data: []byte(line + "\n")}
-		dir[timesPath(node)] = &fstest.MapFile{Data: fmt.Appendln(nil, 0, start.Add(at).UnixMicro())}
+		dir[logtimes.Path(node)] = &fstest.MapFile{Data: fmt.Appendln(nil, 0, start.Add(at).UnixMicro())}
 		return check.Finding{Class: "node panicked", Node: node, Text: "It logged " + line + ".",
 			Log: &check.LogQuote{Number: 1, Line: line}}
 	}
 	broken := func(checker string, found ...check.Finding) check.Result {
 		return check.Result{Checker: checker, Validity: check.Invalid, Findings: found}
 	}
-	return Input{Verdict: check.Invalid, Dir: dir,
+	return sample{Verdict: check.Invalid, Dir: dir,
 		Run: Run{Started: start, Nodes: []string{"n1", "n2"}, Replay: "raftcheck replay RUN"},
 		Results: []check.Result{
 			broken("set", check.Finding{Class: "stale read", Node: "n1", Time: 1e9, Text: "Old value."}),
@@ -39,7 +39,7 @@ func threeBugs() Input {
 }
 
 func TestEveryFormatShowsEveryFailure(t *testing.T) {
-	r := Build(threeBugs())
+	r := build(threeBugs())
 	summary := func(w io.Writer) error { return r.WriteText(w, Options{Brief: true}) }
 	for format, write := range map[string]func(io.Writer) error{"summary": summary,
 		"Markdown": r.WriteMarkdown, "JUnit": r.WriteJUnit, "page": r.WriteHTML} {
@@ -59,12 +59,10 @@ func TestEveryFormatShowsEveryFailure(t *testing.T) {
 }
 
 func TestSavedFailuresKeepTheirCausesAndKnownIssues(t *testing.T) {
-	in := threeBugs()
-	in.MarkKnown = func(r *Report) []failure.Problem {
-		all := r.Evidence().Problems
-		all[0].Known = "#1"
-		return all
-	}
+	in := threeBugs().input()
+	problems := in.Evidence.Problems
+	problems[0].Known = "#1"
+	in.Evidence = in.Evidence.WithKnown(nil, problems, check.Invalid)
 	var saved Report
 	raw, err := json.Marshal(Build(in))
 	if err == nil {
@@ -73,8 +71,9 @@ func TestSavedFailuresKeepTheirCausesAndKnownIssues(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	saved.ReadEvidence()
 	var got []string
-	for _, f := range saved.Evidence().List(nil) {
+	for _, f := range saved.Evidence.List() {
 		got = append(got, f.Name.String()+"|"+f.FollowsFrom.String()+"|"+f.Known)
 	}
 	want := []string{"node crashed: torn log||", "stale read||", "unavailable|node crashed: torn log|",
@@ -93,13 +92,13 @@ func TestAnOutageThatOutlastsARestartIsIndependent(t *testing.T) {
 	}
 	in.History.Ops.Append(observed(0, 5.1e9, "exit", `{"code": 2}`),
 		observed(1, 5.5e9, "status", "{}"))
-	if got := Build(in).shownFailures(); len(got) != 4 {
+	if got := build(in).shownFailures(); len(got) != 4 {
 		t.Errorf("got %d independent failures, want 4", len(got))
 	}
 }
 
 func TestLongestOutageIncludesAnExemptOutageOfOneFunction(t *testing.T) {
-	r := Build(Input{Results: []check.Result{{Checker: "availability", Details: json.RawMessage(
+	r := build(sample{Results: []check.Result{{Checker: "availability", Details: json.RawMessage(
 		`{"examples": [{"function": "cas", "gap": {"from_ns": 1000000000, "to_ns": 6900000000},
 			"exemptions": [{"name": "no quorum"}]}]}`)}}})
 	r.Figures.Unavailable = timeline.Interval{To: 770 * time.Millisecond}

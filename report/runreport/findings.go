@@ -58,11 +58,10 @@ func (r *Report) findings() (all []finding) {
 			return cmp.Or(cmp.Compare(a.rankInClass, b.rankInClass), compareFindings(a, b))
 		})
 	}
-	run := r.Evidence()
 	for i := range all {
-		all[i].Title = run.Title(all[i].Finding)
+		all[i].Title = r.Evidence.Title(all[i].Finding)
 	}
-	return withLeadingFirst(all, run)
+	return withLeadingFirst(all, &r.Evidence)
 }
 
 // compareFindings sorts likely root causes before their symptoms. It breaks ties by
@@ -79,7 +78,7 @@ func (f finding) clarity() int {
 	switch {
 	case f.Wrong == nil:
 		return 0
-	case f.checker == reexecutionChecker:
+	case f.checker == check.ReexecutionName:
 		return 1
 	}
 	return 2
@@ -87,7 +86,7 @@ func (f finding) clarity() int {
 
 // withLeadingFirst moves the best finding of each failure to the front.
 func withLeadingFirst(all []finding, run *failure.Run) (leading []finding) {
-	for _, listed := range run.List(nil) {
+	for _, listed := range run.List() {
 		isCandidate := map[[3]string]bool{}
 		for _, p := range listed.Problems {
 			for _, f := range run.ExamplesOf(p) {

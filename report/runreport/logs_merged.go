@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 	"github.com/raftcheck/raftcheck/harness/nodelog/logrecord"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logtimes"
 	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
@@ -85,9 +86,9 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 		selector.baselineEnd = max(m.From, work)
 	}
 	for _, node := range nodes {
-		_, err := fs.Stat(dir, timesPath(node))
+		_, err := fs.Stat(dir, logtimes.Path(node))
 		m.Estimated = m.Estimated || err != nil
-		selector.add(node, r.timedLines(dir, node))
+		selector.add(node, logtimes.Lines(dir, node, r.Run.Started))
 	}
 	// A cause precedes its evidence, so measure distances from the start of the evidence.
 	compareDistance := func(a, b logLine) int {

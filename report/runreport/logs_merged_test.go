@@ -40,7 +40,7 @@ func logFiles(lines ...logged) fstest.MapFS {
 
 // reportOf returns the report of a run of two nodes with one finding.
 func reportOf(f check.Finding, dir fstest.MapFS, ops ...history.Op) *Report {
-	return Build(Input{
+	return build(sample{
 		History: &history.History{Complete: true, Ops: history.List(ops...),
 			Header: history.Header{Started: runStart(), Nodes: []string{"n1", "n2"}}},
 		Verdict: check.Invalid, Dir: dir,

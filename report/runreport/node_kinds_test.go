@@ -11,7 +11,7 @@ import (
 func TestReportsGroupNodesByKind(t *testing.T) {
 	joins := history.Op{Process: history.Nemesis, Type: history.Info, F: "heal", Time: 1e9,
 		Value: []byte(`{"members":["n1","n3"]}`)}
-	r := Build(Input{History: &history.History{Ops: history.List(joins), Header: history.Header{
+	r := build(sample{History: &history.History{Ops: history.List(joins), Header: history.Header{
 		System: "store", Nodes: []string{"n1", "n2"}, Kinds: history.Kinds{
 			{Name: "server", Nodes: []string{"n1"}, Votes: true},
 			{Name: "<proxy>", Nodes: []string{"n2"}, Serves: true, Needed: 1},

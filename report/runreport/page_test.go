@@ -20,23 +20,23 @@ func TestThePageLeadsWithTheReasonAndTheNextStep(t *testing.T) {
 	lost := []check.Result{{Validity: check.Invalid,
 		Findings: []check.Finding{{Class: "stale read", Text: "It was old.\nEvidence."}}}}
 	for name, c := range map[string]struct {
-		in   Input
+		in   sample
 		want pageHeader
 	}{
-		"a bug": {Input{Verdict: check.Invalid, Results: lost},
+		"a bug": {sample{Verdict: check.Invalid, Results: lost},
 			pageHeader{Title: "Stale read", Summary: "It was old.", Command: "replay"}},
-		"an imported history": {Input{Verdict: check.Invalid, Results: lost,
+		"an imported history": {sample{Verdict: check.Invalid, Results: lost,
 			History: &history.History{Header: history.Header{Imported: true}}},
 			pageHeader{Title: "Stale read", Summary: "It was old.", Command: "check"}},
 		"a shared reason": {
-			Input{Results: []check.Result{{Checker: "a", Reason: "cut"}, {Checker: "b", Reason: "cut"}}},
+			sample{Results: []check.Result{{Checker: "a", Reason: "cut"}, {Checker: "b", Reason: "cut"}}},
 			pageHeader{Title: "No verdict", Summary: "A, b: cut", Command: "test"}},
-		"a harness failure": {Input{Failure: "no engine\n  one\n  two"},
+		"a harness failure": {sample{Failure: "no engine\n  one\n  two"},
 			pageHeader{Title: "raftcheck could not finish the run", Summary: "Error: no engine",
 				Details: []paragraph{{"one\ntwo", true}}, Command: "test"}},
 	} {
 		c.in.Run = run
-		p := newPage(Build(c.in))
+		p := newPage(build(c.in))
 		c.want.NextStep = p.Header.NextStep
 		if diff := cmp.Diff(p.Header, c.want); diff != "" {
 			t.Errorf("%s (-got +want):\n%s", name, diff)
@@ -79,7 +79,7 @@ func TestChartsShadeOutagesAndCutOffBursts(t *testing.T) {
 	for range 199 {
 		add("read", 10*time.Second)
 	}
-	p := newPage(Build(Input{History: &history.History{Ops: history.List(ops...)},
+	p := newPage(build(sample{History: &history.History{Ops: history.List(ops...)},
 		Results: []check.Result{{Checker: "availability", Validity: check.Valid, Details: []byte(
 			`{"examples":[{"access":"writes","gap":{"from_ns":1000000000,"to_ns":3000000000},
 			"verdict":"exempt","exemptions":[{"name":"no quorum"}]}]}`)}}}))
@@ -109,8 +109,8 @@ func TestLanesShowPrimariesAndLeadersWithoutTerms(t *testing.T) {
 
 // brokenBy returns the input of a run of a minute with these findings. Client 0 makes an operation
 // every second; operation n has the index 2n, and takes 100 ms.
-func brokenBy(found ...check.Finding) Input {
-	in := Input{Verdict: check.Invalid, History: &history.History{}}
+func brokenBy(found ...check.Finding) sample {
+	in := sample{Verdict: check.Invalid, History: &history.History{}}
 	for n := range int64(60) {
 		at := time.Duration(n) * time.Second
 		in.History.Ops.Append(history.Op{Index: 2 * n, Type: history.Invoke, F: "read", Time: at},
@@ -149,7 +149,7 @@ func TestAViolationIsMarkedWhenItHappened(t *testing.T) {
 			"an event without a time": {check.Finding{Ops: []int64{999}}, nil},
 		} {
 			var got []time.Duration
-			for _, mark := range newPage(Build(brokenBy(c.found))).ViolationTimes {
+			for _, mark := range newPage(build(brokenBy(c.found))).ViolationTimes {
 				got = append(got, time.Duration(mark)*time.Microsecond)
 			}
 			if !cmp.Equal(got, c.want) {
@@ -161,7 +161,7 @@ func TestAViolationIsMarkedWhenItHappened(t *testing.T) {
 
 func TestTheWrongResultOfASecondFailureIsMarked(t *testing.T) {
 	var page strings.Builder
-	err := Build(brokenBy(check.Finding{Class: "node died", Time: time.Second, Exit: &check.Exit{}},
+	err := build(brokenBy(check.Finding{Class: "node died", Time: time.Second, Exit: &check.Exit{}},
 		check.Finding{Class: "stale read", Ops: []int64{20, 60}, Time: 30 * time.Second,
 			Wrong: &check.WrongResult{Op: 60, Expected: "7"}})).WriteHTML(&page)
 	_, card, _ := strings.Cut(page.String(), "<h3>Stale read")
@@ -193,7 +193,7 @@ func TestAnOutageOfTheClusterIsDrawnOnce(t *testing.T) {
 		"another function":       {writes, outage("key", "k", 10, 20, "read"), 2},
 		"only one of the groups": {inGroup, outage("key", "k", 10, 20), 2},
 	} {
-		p := newPage(Build(brokenBy(c.cluster, c.key)))
+		p := newPage(build(brokenBy(c.cluster, c.key)))
 		bars, marks := len(slices.Concat(p.Outages.Rows...)), len(p.ViolationTimes)
 		if bars != c.want || marks != c.want {
 			t.Errorf("%s: got %d bars and %d marks, want %d", name, bars, marks, c.want)

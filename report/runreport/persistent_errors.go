@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 	"github.com/raftcheck/raftcheck/harness/nodelog/logrecord"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logtimes"
 	"github.com/raftcheck/raftcheck/harness/observe/raftevent"
 	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
@@ -68,7 +69,7 @@ func (r *Report) persistentErrors(
 	series := map[string]*errorSeries{}
 	for _, node := range t.Nodes {
 		reader := logrecord.Reader{Loggers: true}
-		for at, raw := range r.timedLines(dir, node) {
+		for at, raw := range logtimes.Lines(dir, node, r.Run.Started) {
 			if at > workEnd || bytes.HasPrefix(raw, []byte(raftevent.TracePrefix)) {
 				continue
 			}

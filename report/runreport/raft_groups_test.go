@@ -22,7 +22,7 @@ func TestEachGroupHasItsOwnLeadersAndOutages(t *testing.T) {
 			}
 		}
 	}
-	r := Build(Input{History: h})
+	r := build(sample{History: h})
 	var lanes []string
 	for _, l := range r.nodeLanes {
 		lanes = append(lanes, l.Kind+":"+l.Node+strings.Repeat(" leads", len(l.Leaderships)))

@@ -81,11 +81,10 @@ type Run struct {
 type Input struct {
 	Run     Run
 	History *history.History
-	// Verdict and Why are the overall verdict and its reason; Results are the results of the
-	// checkers.
-	Verdict check.Validity
-	Why     string
-	Results []check.Result
+	// Evidence has the verdict, the results of the checkers and the failures; see [failure.Find]. Why
+	// is the reason for the verdict.
+	Evidence failure.Run
+	Why      string
 	// Measurements is [Report.Measurements].
 	Measurements []check.Measurement
 	// Notes say how the history of another tool was read.
@@ -104,9 +103,6 @@ type Input struct {
 	Unhealed string
 	// Dir is the run directory, with the nodes' logs under nodes/; it may be nil.
 	Dir fs.FS
-	// MarkKnown returns the problems of the report's failures, with Known set for known issues. It
-	// gets the unfinished report of an invalid run, and may be nil.
-	MarkKnown func(*Report) []failure.Problem
 }
 
 // Report is the content of a report. Its exported fields are report.json.
@@ -171,6 +167,8 @@ type Report struct {
 	Steps []string `json:"steps,omitempty"`
 	// Moments are excerpts of the history around the first violations.
 	Moments []Moment `json:"moments,omitempty"`
+	// Evidence is what the run has shown. See [Report.ReadEvidence] for a report from a file.
+	Evidence failure.Run `json:"-"`
 
 	nodeLanes   []nodeLane
 	logs        []nodeLog
@@ -194,6 +192,13 @@ func (r *Report) Upgrade() {
 	(&check.Verdict{Results: r.Properties}).Upgrade()
 }
 
+// ReadEvidence sets r.Evidence in a report that was read from a file. The result does not have the
+// run's faults and limits.
+func (r *Report) ReadEvidence() {
+	r.Evidence = *failure.SavedRun(r.Verdict, r.Properties, r.Run.Nodes, r.Failure, r.Failures)
+	r.Evidence.Systems, r.Evidence.Workloads = []string{r.Run.System}, []string{r.Run.Workload}
+}
+
 // coverageChecker is the name of the checker whose findings say what was not tested.
 const coverageChecker = "coverage"
 
@@ -204,16 +209,14 @@ func Build(in Input) *Report {
 		h = &history.History{}
 	}
 	r := &Report{
-		Schema: Schema, Verdict: in.Verdict, Why: in.Why, Failure: in.Failure,
+		Schema: Schema, Verdict: in.Evidence.Verdict, Why: in.Why, Failure: in.Failure,
 		Interrupted: in.Interrupted, Complete: h.Complete, Run: in.Run.withDefaultsFrom(h.Header),
-		Properties: []check.Result{}, Imported: h.Header.Imported, Notes: in.Notes,
+		Properties: nonNil(in.Evidence.Results), Imported: h.Header.Imported, Notes: in.Notes,
 		KeptReads: in.KeptReads, Planted: h.Header.Planted, Unhealed: in.Unhealed,
 		UnsetKeys: in.UnsetKeys, Measurements: in.Measurements,
+		Evidence: in.Evidence, Failures: in.Evidence.List(),
 	}
-	for _, res := range in.Results {
-		res.Term = cmp.Or(res.Term, check.PromiseOf(res.Checker).Term)
-		res.Kind = check.KindOf(res.Checker)
-		r.Properties = append(r.Properties, res)
+	for _, res := range r.Properties {
 		for _, f := range res.Findings {
 			if res.Checker == coverageChecker && res.Validity != check.Valid {
 				r.Missing = append(r.Missing, f.Text)
@@ -244,8 +247,6 @@ func Build(in Input) *Report {
 	r.nodeLanes = append(groupByKind(nodeLanes(r, nodes), r.Run.Kinds), groupLanes(r, h)...)
 	r.Usage = readUsage(in.Dir, r.Run.Concurrency)
 	r.Phases = readPhases(in.Dir)
-	r.addTimesOfQuotes(in.Dir)
-	r.listFailures(&in, r.locator(h, nodes.Exits))
 	for _, f := range r.findings() {
 		hasOpsOrTime := len(f.Ops) > 0 || f.Time > 0
 		if f.breaksPromise && hasOpsOrTime && len(r.Moments) < maxExcerpts {

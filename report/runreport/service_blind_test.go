@@ -19,7 +19,7 @@ func TestEmptyLogsDoNotShowThatNoNodePanicked(t *testing.T) {
 		dir := fstest.MapFS{"nodes/n1.log": {}, "nodes/n2.log": {Data: []byte(log)}}
 		v := check.Judge(t.Context(), &check.Input{History: h, Promises: check.PromisesOf(h), Dir: dir},
 			[]check.Checker{check.NodeHealth{}})
-		r := Build(Input{History: h, Verdict: v.Validity, Results: v.Results, Dir: dir})
+		r := build(sample{History: h, Verdict: v.Validity, Results: v.Results, Dir: dir})
 		property, notes := v.Results[0].Property, strings.Join(serviceNotes(r), " ")
 		if strings.Contains(property, "panicked") == isEmpty || r.Tested.UnreadLogs != isEmpty ||
 			strings.Contains(notes, "No node printed") != isEmpty || r.Tested.Service.Suspicion != "" {

@@ -19,7 +19,7 @@ func TestExemptOutagesBeyondTheExamplesAreCounted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := Build(Input{Verdict: check.Valid, Results: []check.Result{
+	r := build(sample{Verdict: check.Valid, Results: []check.Result{
 		{Checker: "availability", Validity: check.Valid, Notes: []string{"a note"}, Details: details}}})
 	if got := r.clusterOutageLanes().Omitted; got != 11 {
 		t.Errorf("%d outages are counted as not drawn, want 11", got)

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/timeline"
+	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
@@ -47,13 +48,9 @@ func countTestedEvents(
 	if n := crashstate.Read(h).Recovered; n > 0 {
 		counts[CrashStates] = n
 	}
-	reads := h.Header.Reads
-	if h.Header.Model == "log" { // readers of a log may always lag, so that is no relaxed promise
-		reads = ""
-	}
-	return &runfacts.Tested{Counts: counts, Traced: h.Header.Traced, Reads: reads,
+	return &runfacts.Tested{Counts: counts, Reads: failure.WeakerReads(&h.Header),
 		Consistency: h.Header.Consistency, Waived: h.Header.Waived, Sharded: h.Header.Sharded,
-		NeedsStandby: h.Header.StandbyTime > 0, Groups: len(h.Header.Groups)}
+		NeedsStandby: h.Header.StandbyTime > 0, Groups: len(h.Header.Groups), Traced: h.Header.Traced}
 }
 
 // countMemberChanges counts how often a verified step of the nemesis changed the members.

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/nodelog/logtimes"
 	"github.com/raftcheck/raftcheck/harness/observe/raftevent"
 )
 
@@ -50,9 +51,9 @@ func (c *snapshotCounter) read(dir fs.FS, name string) {
 		return
 	}
 	defer f.Close() //nolint:errcheck // read only
-	limited := &io.LimitedReader{R: f, N: maxLogScan}
+	limited := &io.LimitedReader{R: f, N: logtimes.MaxScan}
 	in := bufio.NewScanner(limited)
-	in.Buffer(nil, maxLogScan)
+	in.Buffer(nil, logtimes.MaxScan)
 	for in.Scan() {
 		c.add(in.Bytes())
 	}

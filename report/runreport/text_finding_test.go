@@ -38,7 +38,7 @@ func TestTextsHaveTheHeadlineOnceAndMarkTheWrongOperation(t *testing.T) {
 }
 
 func TestTheHeadlineShowsTheFirstFailureAndPrefersAWrongOperation(t *testing.T) {
-	r := Build(Input{Verdict: check.Invalid, Results: []check.Result{
+	r := build(sample{Verdict: check.Invalid, Results: []check.Result{
 		{Checker: "a", Validity: check.Invalid, Findings: []check.Finding{
 			{Class: "first", Text: "Short.", Ops: []int64{1}},
 			{Class: "first", Text: "Marked.", Ops: []int64{1, 2}, Wrong: &check.WrongResult{Op: 1}},
@@ -49,7 +49,7 @@ func TestTheHeadlineShowsTheFirstFailureAndPrefersAWrongOperation(t *testing.T) 
 }
 
 func TestTheSummaryNamesExemptionsAndWhatWasNotChecked(t *testing.T) {
-	got := briefOf(t, Build(Input{Verdict: check.Valid, Results: []check.Result{
+	got := briefOf(t, build(sample{Verdict: check.Valid, Results: []check.Result{
 		{Checker: "availability", Validity: check.Valid, Notes: []string{"a long story"},
 			Details: []byte(`{"examples":[{"exemptions":[{"name":"no quorum"}]}]}`)},
 		{Checker: "lease", Validity: check.Valid, Notes: []string{"expiry was not checked"}},

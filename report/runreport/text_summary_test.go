@@ -31,7 +31,7 @@ func TestASummaryWrapsTheWholeExplanationOfEachFailure(t *testing.T) {
 	long := strings.Repeat("The store did something that takes many words to explain. ", 5)
 	first, second := long+"First end.", long+"Second end."
 	var b strings.Builder
-	err := Build(brokenBy(check.Finding{Class: "odd", Time: time.Second, Text: first},
+	err := build(brokenBy(check.Finding{Class: "odd", Time: time.Second, Text: first},
 		check.Finding{Class: "strange", Time: 30 * time.Second, Text: second})).
 		WriteText(&b, Options{Brief: true})
 	words := strings.Join(strings.Fields(b.String()), " ")
@@ -55,7 +55,7 @@ func TestTheSummaryAndTheBannerShowSeparateOutages(t *testing.T) {
 	in := brokenBy(refusal(10*time.Second, "read-only"), refusal(40*time.Second, "expired"))
 	in.Run.Replay = "raftcheck replay RUN"
 	var summary, page strings.Builder
-	r := Build(in)
+	r := build(in)
 	err := errors.Join(r.WriteText(&summary, Options{Brief: true}), r.WriteHTML(&page))
 	if err != nil {
 		t.Fatal(err)

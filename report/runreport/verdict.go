@@ -13,17 +13,9 @@ import (
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
-// OutcomeOf returns the outcome of the run. A broken promise counts even if the harness failed.
+// OutcomeOf returns the outcome that the report shows, in which known issues count as failures.
 func OutcomeOf(r *Report) failure.Outcome {
-	switch {
-	case r.Verdict == check.Invalid:
-		return failure.Invalid
-	case r.Failure != "":
-		return failure.Failed
-	case r.Verdict == check.Valid:
-		return failure.Valid
-	}
-	return failure.Unknown
+	return failure.OutcomeOf(r.Verdict, failure.Ending{Error: r.Failure})
 }
 
 // VerdictWord returns the outcome as the first word of a report.

@@ -74,7 +74,7 @@ func (s *Suite) Remember(last *Suite) {
 func Tell(r *night.Run, rep *runreport.Report) {
 	r.Why, r.Ops, r.Repeat = runreport.VerdictReasons(rep), rep.Figures.Total.All(), rep.Run.Repeat
 	r.Rate, r.P99, r.Replay = rep.Figures.Rate, rep.Figures.Total.P99, rep.Run.Replay
-	r.Problems, r.Faults, r.Builds = rep.Evidence().Problems, 0, rep.Run.Builds
+	r.Problems, r.Faults, r.Builds = rep.Evidence.Problems, 0, rep.Run.Builds
 	r.Tested, r.Notices, r.Requests = rep.Tested, rep.Notices, night.RequestsOf(rep.Properties)
 	for _, f := range rep.Figures.Faults {
 		r.Faults += f.Installed

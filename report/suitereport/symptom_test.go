@@ -169,10 +169,12 @@ func TestAFindingIsNotWordedAsItsPromise(t *testing.T) {
 	const promise = "no acknowledged element is lost"
 	stale := []check.Finding{{Class: "stale read"}}
 	row := night.Run{Name: "run", Outcome: failure.Invalid}
-	Tell(&row, &runreport.Report{Verdict: check.Invalid, Properties: []check.Result{
+	rep := &runreport.Report{Verdict: check.Invalid, Properties: []check.Result{
 		{Checker: "linearizability", Validity: check.Invalid, Reason: "1 key", Findings: stale},
 		{Checker: "set", Property: promise, Validity: check.Invalid, Reason: "3 stale reads",
-			Findings: stale}}})
+			Findings: stale}}}
+	rep.ReadEvidence()
+	Tell(&row, rep)
 	all := formats(t, &Suite{Results: night.Results{Runs: []night.Run{row}}})
 	delete(all, "suite.json") // its problems name their promises
 	for format, text := range all {

@@ -85,13 +85,14 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 	if rep.Schema < runreport.Schema {
 		rep.Upgrade()
 	}
+	rep.ReadEvidence()
 	// The list shows neither the plan nor the evidence, only the headline and the names of failures.
 	rep.Headline = runreport.InvalidHeadline(rep) // earlier releases did not store it
 	rep.Run.Plan = nil
 	// The name of a failure may include a message from its findings. Keep the findings of such
 	// checkers, and only the distinct classes of the other checkers.
 	needsMessages := map[string]bool{}
-	for _, p := range rep.Evidence().Problems {
+	for _, p := range rep.Evidence.Problems {
 		needsMessages[p.Checker] = needsMessages[p.Checker] || p.Message != ""
 	}
 	for i := range rep.Properties {

@@ -17,6 +17,7 @@ func TestDaysOfAStore(t *testing.T) {
 		rep := &runreport.Report{Verdict: check.Invalid, Properties: []check.Result{{Checker: "set",
 			Validity: check.Invalid, Findings: []check.Finding{{Class: "lost element"}}}},
 			Run: runreport.Run{System: "etcd", Started: time.Date(2026, 12, day, 3, 0, 0, 0, time.UTC)}}
+		rep.ReadEvidence()
 		runs = append(runs, runRow{ID: fmt.Sprint("run", day), Status: headline, Report: rep})
 	}
 	if suiteByDay(runs[:1]) != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // RunDuration is the virtual time that a run takes under [testing/synctest]. It is slightly less
@@ -61,7 +62,25 @@ func (r Run) Simulate(ctx context.Context, q run.Request) run.Result {
 	total := &rep.Figures.Total
 	total.P50, total.P99 = cmp.Or(r.Latency, time.Millisecond), cmp.Or(r.SlowLatency, time.Millisecond)
 	rep.Figures.Rate = 1 / total.P50.Seconds()
-	return run.Result{Verdict: rep.Verdict, Report: rep, Took: RunDuration}
+	res := Result(q, rep)
+	res.Took = RunDuration
+	return res
+}
+
+// Result returns the result of a run for q that has the verdict, the properties and the faults of
+// rep. It sets the evidence of rep.
+func Result(q run.Request, rep *runreport.Report) run.Result {
+	r, cfg := failure.NewRun(rep.Verdict, rep.Properties, rep.Run.Nodes, ""), q.Config
+	r.Systems = []string{rep.Run.System, cfg.SuiteSystem}
+	r.Workloads = []string{cfg.Workload, cfg.SuiteWorkload}
+	for _, f := range rep.Faults {
+		r.AddFault(f.Name, f.From, f.Op, f.Outcome == runreport.Installed)
+	}
+	if q.Known != nil {
+		r = q.Known.Apply(r)
+	}
+	rep.Evidence = r
+	return run.Result{Checked: r, Report: rep}
 }
 
 func (r Run) results() []check.Result {

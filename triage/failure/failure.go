@@ -32,39 +32,32 @@ type Failure struct {
 // Locator returns when and where a finding of a checker occurred, if that is known.
 type Locator func(checker string, f check.Finding) (s cause.Sighting, ok bool)
 
-// List returns the failures of the run, in the order of its problems. locate may be nil if no
-// sightings are needed.
-func (r *Run) List(locate Locator) (all []Failure) {
+// List returns the failures of the run, in the order of its problems.
+func (r *Run) List() (all []Failure) {
 	for i, p := range r.Problems {
 		if p.Outcome != Invalid {
 			continue
 		}
 		name := p.Failure()
 		f := collect.FindOrAdd(&all, Failure{Name: name, Message: p.Message, Known: p.Known,
-			Kind: p.Failure().Kind}, func(f Failure) bool { return f.Name == name })
+			Kind: name.Kind, Sightings: r.sightings[name]}, func(f Failure) bool { return f.Name == name })
 		if root := ExplainedBy(r.Problems, i); root != name && f.Problems == nil {
 			f.FollowsFrom = root
 		}
 		f.Problems = append(f.Problems, p)
-		if locate == nil {
-			continue
-		}
-		for _, found := range r.FindingsOf(p) {
-			if s, ok := locate(p.Checker, found); ok {
-				s.Request = found.Request
-				f.Sightings = append(f.Sightings, s)
-			}
-		}
 	}
 	return all
 }
 
-// Link sets [Problem.Cause] for the problems of a new run, and sorts them again.
+// Link finds the sightings of a new run's failures, sets [Problem.Cause] for its problems, and
+// sorts them again.
 func (r *Run) Link(locate Locator) {
-	all := r.List(locate)
+	r.sightings = map[cause.ID][]cause.Sighting{}
+	all := r.List()
 	var sightings [][]cause.Sighting
 	for _, f := range all {
-		sightings = append(sightings, f.Sightings)
+		r.sightings[f.Name] = r.sightingsOf(f, locate)
+		sightings = append(sightings, r.sightings[f.Name])
 	}
 	causeOf := map[cause.ID]cause.ID{}
 	for i, index := range cause.Links(sightings) {
@@ -79,7 +72,21 @@ func (r *Run) Link(locate Locator) {
 	SortProblems(r.Problems)
 }
 
-// SavedRun is [NewRun] for a report. If the report has saved failures, they are not computed again.
+func (r *Run) sightingsOf(f Failure, locate Locator) (all []cause.Sighting) {
+	for _, p := range f.Problems {
+		for _, found := range r.FindingsOf(p) {
+			if s, ok := locate(p.Checker, found); ok {
+				s.Request = found.Request
+				all = append(all, s)
+			}
+		}
+	}
+	return all
+}
+
+// SavedRun is [NewRun] for a report that was read from a file. If the report has saved failures,
+// they are not computed again. Their problems keep the marks of known issues, but the outcome is
+// invalid until known issues are applied again.
 func SavedRun(
 	verdict check.Validity, results []check.Result, nodes []string, harnessError string,
 	saved []Failure,
@@ -87,12 +94,13 @@ func SavedRun(
 	if len(saved) == 0 {
 		return new(NewRun(verdict, results, nodes, harnessError))
 	}
-	r := &Run{Outcome: Invalid, Results: results, Nodes: nodes, verdict: verdict, failures: saved}
+	r := NewRun(verdict, nil, nodes, harnessError)
+	r.Results, r.sightings = results, map[cause.ID][]cause.Sighting{}
 	for _, f := range saved {
-		r.Problems = append(r.Problems, f.Problems...)
+		r.Problems, r.sightings[f.Name] = append(r.Problems, f.Problems...), f.Sightings
 	}
 	SortProblems(r.Problems)
-	return r
+	return &r
 }
 
 // causesOf returns a problem of the failure that p follows from, then a problem of that failure's
@@ -167,7 +175,7 @@ func ComparePurity(name cause.ID, a, b []Problem) int {
 		if slices.ContainsFunc(causes, func(p Problem) bool { return p.Failure() == name }) {
 			isEffect = 0
 		}
-		return []int{isEffect, len(causes), len(new(Run{Problems: all}).List(nil))}
+		return []int{isEffect, len(causes), len(new(Run{Problems: all}).List())}
 	}
 	return slices.Compare(impurity(a), impurity(b))
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/check"
 )
 
 // Outcome is the result of a run of a suite, or of a whole suite.
@@ -27,6 +29,30 @@ const (
 	// valid.
 	CutShort Outcome = "cut short"
 )
+
+// Ending says what kept a run from ending as planned. The zero value is a run that did.
+type Ending struct {
+	// Cut reports that a budget or a signal ended the run early.
+	Cut bool
+	// Error is the error of raftcheck itself, or "".
+	Error string
+}
+
+// OutcomeOf returns the outcome of a run. A broken promise counts however the run ended, since it
+// is proven. A cut run that proved nothing must be repeated.
+func OutcomeOf(verdict check.Validity, end Ending) Outcome {
+	switch {
+	case verdict == check.Invalid:
+		return Invalid
+	case end.Cut:
+		return NotRun
+	case end.Error != "":
+		return Failed
+	case verdict == check.Valid:
+		return Valid
+	}
+	return Unknown
+}
 
 // worstFirst lists the outcomes, the worst first.
 var worstFirst = []Outcome{Invalid, Failed, Unknown, NotRun, CutShort, Known, Valid}

@@ -16,9 +16,12 @@ import (
 	"github.com/raftcheck/raftcheck/triage/former"
 )
 
-// Run holds the results of a run that decisions about failures need. The zero value is a run that
-// was not made.
+// Run is the result of a run, which reports, rows and commands read. [Find] computes it. The zero
+// value is a run that was not made.
 type Run struct {
+	// Verdict is the checkers' combined verdict. Outcome also depends on known issues, and on how the
+	// run ended.
+	Verdict check.Validity
 	Outcome Outcome
 	// Cut reports that a budget or a signal ended the run early.
 	Cut bool
@@ -27,6 +30,11 @@ type Run struct {
 	Nodes   []string
 	// Problems led to an outcome other than valid. They are sorted by [SortProblems].
 	Problems []Problem
+	// Known lists the known issues that match findings of the run, in the order of their file.
+	Known []KnownIssue
+	// Systems and Workloads are the names by which a known issue may refer to the run: those of its
+	// system and its workload, and those of their entries in a suite file. Some may be empty.
+	Systems, Workloads []string
 	// Faults has the time at which each kind of fault first took effect.
 	Faults map[string]time.Duration
 	// Upgrade is nil if no upgrade began.
@@ -41,35 +49,48 @@ type Run struct {
 	// ReusedContainers reports that an earlier run had used the containers of its nodes.
 	ReusedContainers bool
 
-	// verdict is the checkers' combined verdict. Unlike Outcome, it ignores known issues and errors of
-	// the harness.
-	verdict check.Validity
-	// failures is the list that [SavedRun] was given.
-	failures []Failure
+	// beyondKnown is Verdict with the known issues disregarded.
+	beyondKnown check.Validity
+	// sightings has the sightings of each failure.
+	sightings map[cause.ID][]cause.Sighting
 }
 
-// NewRun returns the run for the results of the checkers. harnessError is the error of raftcheck
-// itself, or "". A broken promise counts in spite of such an error.
+// KnownIssue identifies an entry of a file of known issues. Several entries may share a name.
+type KnownIssue struct {
+	Index int
+	Name  string
+}
+
+// NewRun returns the run for the results of the checkers. harnessError is [Ending.Error].
 func NewRun(
 	verdict check.Validity, results []check.Result, nodes []string, harnessError string,
 ) Run {
-	r := Run{Outcome: Unknown, Results: results, Nodes: nodes, verdict: verdict}
-	switch {
-	case verdict == check.Invalid:
-		r.Outcome = Invalid
-	case harnessError != "":
-		r.Outcome, r.Problems = Failed, []Problem{HarnessProblem(harnessError)}
-		return r
-	case verdict == check.Valid:
-		r.Outcome = Valid
-		return r
-	}
+	r := Run{Verdict: verdict, beyondKnown: verdict, Results: results, Nodes: nodes}
 	for _, result := range results {
-		if result.Validity == verdict {
-			r.Problems = append(r.Problems, r.problemsOfResult(result, r.Outcome)...)
+		if result.Validity == verdict && verdict != check.Valid {
+			r.Problems = append(r.Problems, r.problemsOfResult(result, OutcomeOf(verdict, Ending{}))...)
 		}
 	}
 	SortProblems(r.Problems)
+	return r.Ended(Ending{Error: harnessError})
+}
+
+// WithKnown returns the run with known issues applied. problems are its problems with
+// [Problem.Known] set, and beyond is its verdict if the known ones are disregarded.
+func (r Run) WithKnown(issues []KnownIssue, problems []Problem, beyond check.Validity) Run {
+	r.Known, r.Problems, r.beyondKnown = issues, SortProblems(problems), beyond
+	return r.Ended(Ending{Cut: r.Cut})
+}
+
+// Ended returns the run with the outcome that it has after such an ending.
+func (r Run) Ended(end Ending) Run {
+	r.Outcome, r.Cut = OutcomeOf(r.beyondKnown, end), end.Cut
+	switch {
+	case r.Outcome == Failed:
+		r.Problems, r.Known = []Problem{HarnessProblem(end.Error)}, nil
+	case r.Outcome == Valid && r.Verdict == check.Invalid:
+		r.Outcome = Known
+	}
 	return r
 }
 
@@ -136,7 +157,7 @@ func (r *Run) ExamplesOf(p Problem) []check.Finding {
 // resultsOf returns the results behind a problem of this run.
 func (r *Run) resultsOf(p *Problem) (results []check.Result) {
 	for _, result := range r.Results {
-		if result.Checker == p.Checker && result.Property == p.Property && result.Validity == r.verdict {
+		if result.Checker == p.Checker && result.Property == p.Property && result.Validity == r.Verdict {
 			results = append(results, result)
 		}
 	}

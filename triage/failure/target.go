@@ -97,7 +97,7 @@ func (t *Target) FirstSeen(r Run) (first time.Duration) {
 
 // FirstSighting returns the earliest evidence of the failure in r, if its time is known.
 func (t *Target) FirstSighting(r Run) (first cause.Sighting, ok bool) {
-	for _, f := range r.failures {
+	for _, f := range r.List() {
 		isTarget := slices.ContainsFunc(f.Problems, func(p Problem) bool { return t.matches(&p) })
 		for _, s := range f.Sightings {
 			if isTarget && (!ok || s.To < first.To) {

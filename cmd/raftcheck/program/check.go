@@ -75,7 +75,7 @@ func checkCmd() *cobra.Command {
 func printRecheck(
 	cmd *cobra.Command, checked *run.CheckedRun, issues knownissue.Issues, asJSON bool,
 ) error {
-	res := run.Result{Verdict: checked.Verdict.Validity}
+	res := run.Result{Checked: checked.Evidence}
 	if !asJSON || len(issues) > 0 { // the report of a long history takes time
 		res.Report = checked.Report()
 	}
@@ -91,7 +91,7 @@ func printRecheck(
 		return err
 	}
 	printDifferences(cmd.ErrOrStderr(), checked, doc.Bytes())
-	return exitErrorWithKnown(cmd, res, run.SettingsOf(checked.History.Header), issues)
+	return exitErrorWithKnown(cmd, res, issues)
 }
 
 // differences compares the new verdict with the saved one. It returns a line for each promise with

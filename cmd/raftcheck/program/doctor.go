@@ -140,8 +140,8 @@ func probeSystem(
 		return err
 	}
 	if probe.Report != nil {
-		fmt.Fprintf(out, "the short run was %s: raftcheck show %s\n", render.VerdictLabel(probe.Verdict),
-			shell.Quote(probe.Dir))
+		fmt.Fprintf(out, "the short run was %s: raftcheck show %s\n",
+			render.VerdictLabel(probe.Checked.Verdict), shell.Quote(probe.Dir))
 	}
 	if probe.Report != nil && probe.Outcome() != failure.Valid {
 		fmt.Fprintf(out, "  %.400s\n", render.Printable(cmp.Or(probe.Report.Headline, probe.Report.Why)))

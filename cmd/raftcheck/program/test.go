@@ -212,7 +212,7 @@ func reportTest(
 	for _, line := range res.Coverage.Lines(res.Dir) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "coverage: %s\n", terminal.Sanitize(line))
 	}
-	return exitErrorWithKnown(cmd, res, cfg, issues)
+	return exitErrorWithKnown(cmd, res, issues)
 }
 
 // readKnown reads the file of known issues, if path names one. The error carries the exit code.
@@ -224,17 +224,16 @@ func readKnown(path string) (knownissue.Issues, error) {
 	return issues, nil
 }
 
-// exitErrorWithKnown is [exitErrorFor] with the known failures disregarded. It prints the issues
-// that matched or have expired, and then why the run still does not pass.
-func exitErrorWithKnown(
-	cmd *cobra.Command, res run.Result, cfg config.Config, issues knownissue.Issues,
-) error {
-	if len(issues) == 0 || res.Outcome() != failure.Invalid || res.Failure != nil {
+// exitErrorWithKnown is [exitErrorFor]. For an invalid run, it first prints the issues that matched
+// or have expired, and then why the run still does not pass.
+func exitErrorWithKnown(cmd *cobra.Command, res run.Result, issues knownissue.Issues) error {
+	if len(issues) == 0 || res.Checked.Verdict != check.Invalid || res.Interrupted ||
+		res.Failure != nil {
 		return exitErrorFor(res)
 	}
-	outcome, names := issues.OutcomeOf(res.Report, cfg)
-	for _, name := range names {
-		fmt.Fprintf(cmd.ErrOrStderr(), "known issue: %s\n", terminal.Sanitize(name))
+	outcome := res.Outcome()
+	for _, issue := range res.Checked.Known {
+		fmt.Fprintf(cmd.ErrOrStderr(), "known issue: %s\n", terminal.Sanitize(issue.Name))
 	}
 	for _, issue := range issues.Tally() {
 		if !issue.Ended.IsZero() {
@@ -243,7 +242,7 @@ func exitErrorWithKnown(
 	}
 	if outcome == failure.Invalid {
 		fmt.Fprintf(cmd.ErrOrStderr(), "not known: %s\n", terminal.Sanitize(res.Report.Headline))
-		for _, p := range issues.Mark(res.Report, cfg) {
+		for _, p := range res.Checked.Problems {
 			if p.Known == "" && p.Fields != "" {
 				fmt.Fprintf(cmd.ErrOrStderr(), "not known: %s\n",
 					terminal.Sanitize(p.Failure().String()+", with the fields ["+string(p.Fields)+"]"))
@@ -262,5 +261,5 @@ func exitErrorWithKnown(
 				terminal.Sanitize(row.Checker+" did not examine "+row.Unexamined))
 		}
 	}
-	return exit.With(exit.CodeFor(outcome), nil)
+	return exitErrorFor(res)
 }

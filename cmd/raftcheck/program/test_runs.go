@@ -62,17 +62,6 @@ type testRun struct {
 	err      error // the error to print, if any
 }
 
-// outcome returns the outcome of the run, with known issues taken into account.
-func (r testRun) outcome() failure.Outcome {
-	switch {
-	case r.code == exit.Unknown:
-		return failure.Unknown
-	case r.code == exit.Valid && r.Outcome() == failure.Invalid:
-		return failure.Known
-	}
-	return r.Outcome()
-}
-
 // runTests makes the runs one after the other. The worst run, or the later of two equal runs, gives
 // the exit code, the JSON report and the link "latest".
 func runTests(cmd *cobra.Command, requests []run.Request, opts testOptions) error {
@@ -85,7 +74,7 @@ func runTests(cmd *cobra.Command, requests []run.Request, opts testOptions) erro
 	for i, q := range requests {
 		last = runTest(cmd, q, opts, issues)
 		runs, err = append(runs, last), errors.Join(err, last.err)
-		if i == 0 || failure.Rank(last.outcome()) <= failure.Rank(worst.outcome()) {
+		if i == 0 || failure.Rank(last.Outcome()) <= failure.Rank(worst.Outcome()) {
 			worst = last
 		}
 		if last.Interrupted || last.err != nil || opts.failFast && last.code == exit.Invalid {
@@ -140,7 +129,7 @@ func printOverall(cmd *cobra.Command, opts testOptions, runs []testRun, worst te
 		if r.Interrupted {
 			return "INTERRUPTED"
 		}
-		return r.outcome().String()
+		return r.Outcome().String()
 	}
 	var parts []string
 	for _, r := range runs {

@@ -1,20 +1,18 @@
-package runreport
+package failure
 
 import (
 	"io/fs"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/nodelog/logtimes"
 	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
-	"github.com/raftcheck/raftcheck/triage/failure"
 )
-
-// reexecutionChecker is the name of the checker that compares responses with the Raft log.
-const reexecutionChecker = "re-execution"
 
 // logPosition is a line of a node's log, counted from 1.
 type logPosition struct {
@@ -23,27 +21,27 @@ type logPosition struct {
 }
 
 // addTimesOfQuotes sets [check.LogQuote.Time] for the log lines that findings cite, as far as the
-// logs tell. It copies the findings, which belong to the caller of [Build].
-func (r *Report) addTimesOfQuotes(dir fs.FS) {
+// logs tell. It replaces the findings of the results with copies.
+func addTimesOfQuotes(results []check.Result, dir fs.FS, runStart time.Time) {
 	quotes := map[logPosition][]*check.LogQuote{}
 	lastLine := map[string]int{} // by node
-	for i := range r.Properties {
-		row := &r.Properties[i]
+	for i := range results {
+		row := &results[i]
 		row.Findings = slices.Clone(row.Findings)
 		for k, f := range row.Findings {
-			quote := quoteOf(finding{Finding: f})
-			if quote.Number == 0 || dir == nil {
+			if f.Log == nil || f.Log.Number == 0 {
 				continue
 			}
-			row.Findings[k].Log = &quote
+			quote := new(*f.Log)
+			row.Findings[k].Log = quote
 			p := logPosition{f.Node, quote.Number}
-			quotes[p] = append(quotes[p], &quote)
+			quotes[p] = append(quotes[p], quote)
 			lastLine[p.node] = max(lastLine[p.node], p.line)
 		}
 	}
 	for node, last := range lastLine {
 		p := logPosition{node: node}
-		for at := range r.timedLines(dir, node) {
+		for at := range logtimes.Lines(dir, node, runStart) {
 			p.line++
 			for _, quote := range quotes[p] {
 				quote.Time = at
@@ -56,7 +54,8 @@ func (r *Report) addTimesOfQuotes(dir fs.FS) {
 }
 
 // locator finds the time, the nodes and the keys of findings in the history and the logs.
-func (r *Report) locator(h *history.History, exits []timeline.Exit) failure.Locator {
+func locator(h *history.History) Locator {
+	exits := sync.OnceValue(func() []timeline.Exit { return timeline.New(h).Exits })
 	return func(checker string, f check.Finding) (cause.Sighting, bool) {
 		s := cause.Sighting{Checker: checker, Class: f.Class, From: f.Time, To: f.Time}
 		if f.Time == 0 && f.Log != nil {
@@ -75,14 +74,14 @@ func (r *Report) locator(h *history.History, exits []timeline.Exit) failure.Loca
 			s.From, s.To = o.From, f.Time+o.Limit
 		}
 		if checker == (check.NodeHealth{}).Name() {
-			s.Until = backAfter(exits, f.Node, s.To)
+			s.Until = backAfter(exits(), f.Node, s.To)
 		}
-		if checker == reexecutionChecker { // the log may have changed since the operation
+		if checker == check.ReexecutionName { // the log may have changed since the operation
 			s.To = h.Ops.End()
 		}
 		s.Nodes, s.Keys = collect.Distinct(nodes), collect.Distinct(keys)
 		if len(s.Nodes) == 0 {
-			s.Nodes = r.Run.Nodes
+			s.Nodes = h.Header.Nodes
 		}
 		// Findings about crash states have no time in the run: nodes start on them afterwards, alone.
 		return s, s.To > 0 && checker != check.CrashStates{}.Name()

@@ -1,4 +1,4 @@
-package runreport
+package logtimes
 
 import (
 	"bufio"
@@ -12,27 +12,27 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/nodelog/logtimes"
+	"github.com/raftcheck/raftcheck/harness/observe/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/observe/raftevent"
 )
 
-// maxLogScan bounds how much of a log is read, in bytes.
-const maxLogScan = 256 << 20
+// MaxScan bounds how much of a log is read, in bytes.
+const MaxScan = 256 << 20
 
-// timedLines returns the lines of a node's log, each with its time in the run. The bytes of a line
-// are valid only until the next iteration. A log that cannot be read has no lines; [readLogs]
-// reports the error.
-func (r *Report) timedLines(dir fs.FS, node string) iter.Seq2[time.Duration, []byte] {
+// Lines returns the lines of a node's log in a run's directory, each with its time since runStart.
+// The bytes of a line are valid only until the next iteration. A log that cannot be read has no
+// lines.
+func Lines(dir fs.FS, node string, runStart time.Time) iter.Seq2[time.Duration, []byte] {
 	return func(yield func(time.Duration, []byte) bool) {
 		f, err := dir.Open(path.Join("nodes", node+".log"))
 		if err != nil {
 			return
 		}
 		defer f.Close() //nolint:errcheck // read only
-		clock := lineClock{runStart: r.Run.Started}
-		clock.marks, clock.hasReceiveTimes = r.marksOf(dir, node)
-		in := bufio.NewScanner(io.LimitReader(f, maxLogScan))
-		in.Buffer(nil, maxLogScan)
+		clock := lineClock{runStart: runStart}
+		clock.marks, clock.hasReceiveTimes = marksOf(dir, node, runStart)
+		in := bufio.NewScanner(io.LimitReader(f, MaxScan))
+		in.Buffer(nil, MaxScan)
 		in.Split(splitAfterNewline)
 		for offset := int64(0); in.Scan(); offset += int64(len(in.Bytes())) {
 			line := bytes.TrimRight(in.Bytes(), "\r\n")
@@ -56,21 +56,26 @@ func splitAfterNewline(data []byte, atEOF bool) (int, []byte, error) {
 	return n, data[:n], nil
 }
 
-func timesPath(node string) string { return path.Join("nodes", node+logtimes.Extension) }
+// Path returns the path of the file with a node's marks, within a run's directory.
+func Path(node string) string { return path.Join("nodes", node+Extension) }
 
 // marksOf returns marks that map offsets in a node's log to the times at which raftcheck received
 // them. Earlier releases did not record these times. For their runs hasReceiveTimes is false, and
 // the marks are estimated from the log sizes in the resource samples, which are a second apart.
-func (r *Report) marksOf(dir fs.FS, node string) (marks []logtimes.Mark, hasReceiveTimes bool) {
-	if f, err := dir.Open(timesPath(node)); err == nil {
+func marksOf(dir fs.FS, node string, runStart time.Time) (marks []Mark, hasReceiveTimes bool) {
+	if f, err := dir.Open(Path(node)); err == nil {
 		defer f.Close() //nolint:errcheck // read only
-		return slices.Collect(logtimes.Read(io.LimitReader(f, maxLogScan))), true
+		return slices.Collect(Read(io.LimitReader(f, MaxScan))), true
 	}
-	for _, u := range r.Usage {
-		if u.Node == node {
-			for _, s := range u.samples {
-				marks = append(marks, logtimes.Mark{Offset: s.Logged, Time: r.Run.Started.Add(s.Time)})
-			}
+	f, err := dir.Open(nodeusage.File)
+	if err != nil {
+		return nil, false
+	}
+	defer f.Close()                 //nolint:errcheck // read only
+	samples, _ := nodeusage.Read(f) // none after an error
+	for _, s := range samples {
+		if s.Node == node {
+			marks = append(marks, Mark{s.Logged, runStart.Add(s.Time)})
 		}
 	}
 	return marks, false
@@ -81,7 +86,7 @@ func (r *Report) marksOf(dir fs.FS, node string) (marks []logtimes.Mark, hasRece
 // back to the estimated marks.
 type lineClock struct {
 	runStart        time.Time
-	marks           []logtimes.Mark // the marks beyond the current offset
+	marks           []Mark // the marks beyond the current offset
 	hasReceiveTimes bool
 	lastMark        time.Time // the time of the last mark that was passed
 	lastTimestamp   time.Time // the last timestamp that was found in a line
