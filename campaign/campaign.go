@@ -45,6 +45,9 @@ type Campaign struct {
 	measure func(runs int) int
 	// overheads are the times that runs took in addition to their clients' work, the shortest first.
 	overheads []time.Duration
+	// began is the time of the first call of [Campaign.Run].
+	began          time.Time
+	hasKeptSlowRun bool // see [Campaign.Discard]
 }
 
 // CleanupTime is how long after its budget a command may take to remove its clusters, check the
@@ -123,6 +126,7 @@ type finishedJob struct {
 // One goroutine calls next and the functions of all jobs, so they may share variables. See [Split]
 // for campaigns that run side by side.
 func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err error) {
+	c.began = cmp.Or(c.began, time.Now())
 	ctx, cancel := WithBudget(ctx, c.Until)
 	defer cancel()
 	do, failing, slots := c.runner(), &failingRuns{}, c.join(ctx)
@@ -211,7 +215,7 @@ func DiskFull(err error) bool {
 }
 
 func (j *Job) deliver(res run.Result) {
-	if res.Outcome() != failure.NotRun {
+	if res.Outcome() != failure.NotRun && !res.Interrupted {
 		j.Ended(res)
 	} else if j.Interrupted != nil {
 		j.Interrupted(res)

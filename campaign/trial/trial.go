@@ -42,7 +42,7 @@ type Trial struct {
 	Known  knownissue.Issues
 	OutDir string
 	// Ended receives each run after it was counted. A run that ended early and proves nothing goes to
-	// Interrupted instead, and is then removed. Interrupted may be nil.
+	// Interrupted instead, which must remove or keep it. If Interrupted is nil, it is removed.
 	Ended       func(Run)
 	Interrupted func(run.Result)
 	// Err says why a run could not be requested, which ends the trial.
@@ -190,10 +190,11 @@ func (t *Trial) OtherFailures() (lines []string) {
 
 func (t *Trial) discardRun(res run.Result) {
 	t.runsInProgress--
-	if t.Interrupted != nil {
-		t.Interrupted(res)
+	if t.Interrupted == nil {
+		campaign.RemoveRun(res)
+		return
 	}
-	campaign.RemoveRun(res)
+	t.Interrupted(res)
 }
 
 // Print prints the result of a run, and why it is no evidence if its outcome does not say so.

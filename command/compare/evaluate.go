@@ -31,7 +31,7 @@ func (g *gate) evaluate(interrupted bool) *comparison {
 			advice: advice{text: "Correct the error, then compare the builds again."}})
 	}
 	for _, f := range g.files {
-		r.add(f.result(g.opts))
+		r.add(g.fileResult(f))
 	}
 	g.addFailures(r)
 	if g.opts.Search {
@@ -183,9 +183,13 @@ func (g *gate) addSearch(r *comparison) {
 }
 
 // requireRuns returns r, the result of the test with this title. It makes r undecided if too few
-// runs had a verdict.
+// runs had a verdict, unless a failure has ended the comparison early.
 func (g *gate) requireRuns(r result, title string, runs failure.Tally, needed int) result {
 	if runs.Shortfall(needed, g.opts.Budget) == "" {
+		return r
+	}
+	if g.isWorse() {
+		r.setSkipped()
 		return r
 	}
 	r.outcome, r.label, r.text = undecided, tooFew, runCount{runs.Made(), runs.Decided()}.text()
@@ -274,11 +278,16 @@ func (g *gate) addMetrics(r *comparison) {
 	}
 }
 
-// setUndecided records why speed or failover is undecided. If another result already rejects NEW,
-// it marks r as not compared instead, so that r is not listed as a further reason.
+// setSkipped marks r as not compared since another result has rejected NEW, so that r is not listed
+// as a further reason.
+func (r *result) setSkipped() {
+	r.outcome, r.label, r.text = untested, notCompared, "NEW was rejected before this was decided"
+}
+
+// setUndecided records why speed or failover is undecided, unless NEW is rejected already.
 func (r *result) setUndecided(why string, a advice, isRejected bool) {
 	if isRejected {
-		r.outcome, r.label, r.text = untested, notCompared, "NEW was rejected before this was decided"
+		r.setSkipped()
 		return
 	}
 	r.outcome, r.label, r.text, r.advice = undecided, "undecided", why, a

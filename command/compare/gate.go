@@ -121,7 +121,7 @@ func newGate(env run.Env, sides [2]build, opts Options) *gate {
 	}
 	request := explore.Requests(g.env)
 	g.search = &explore.Search{System: sides[newSide].cfg.System, Ended: g.searchEnded,
-		Interrupted: g.discardCutRun, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
+		Interrupted: g.discard, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
 		Campaign: campaign.Campaign{AtOnce: atOnce, Progress: env.Stderr},
 		Request: func(in run.Plan) (run.Request, error) {
 			q, err := request(in)

@@ -10,21 +10,24 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// run makes all runs of a gate with a search. In the first half of its budget, it runs the
-// regression files and the search on NEW, and replays what fails on both builds. Unless NEW is
-// rejected by then, the second half goes to the open question that matters most: failures, then
+// run makes the runs of a gate with a search, until NEW is rejected or the budget ends. In the
+// first half of the budget, it runs the regression files and the search on NEW, and replays what
+// fails on both builds. The second half goes to the open question that matters most: failures, then
 // speed and failover, then more of the search.
-func (g *gate) run(ctx context.Context) error {
-	c := g.campaign
-	halfTime := c.Until.Add(-g.opts.Budget / 2)
-	err := c.Run(ctx,
-		g.runsWhile(func() bool { return time.Now().Before(halfTime) }, g.nextInFirstHalf))
+func (g *gate) run(ctx context.Context) (err error) {
+	halfTime := g.campaign.Until.Add(-g.opts.Budget / 2)
+	beforeSpeed := func() (*campaign.Job, error) {
+		if time.Now().Before(halfTime) {
+			return g.nextInFirstHalf()
+		}
+		return g.nextRequiredRun()
+	}
 	// compareSpeed returns early when one of its runs shows a failure, which must be replayed first.
 	// So alternate between replays and measuring, until a round starts no new pair.
 	pairsBegun := func() int { return g.speedSeries.begun + g.failover.begun + g.workloadPairsBegun() }
 	for begun := -1; err == nil && begun < pairsBegun() && !g.isWorse(); {
 		begun = pairsBegun()
-		if err = c.Run(ctx, g.runsWhile(g.mayStillShip, g.nextRequiredRun)); err == nil && !g.isWorse() {
+		if err = g.runAll(ctx, beforeSpeed); err == nil && !g.isWorse() {
 			err = g.compareSpeed(ctx)
 		}
 	}
@@ -32,12 +35,12 @@ func (g *gate) run(ctx context.Context) error {
 		g.failover.result(g.opts).Verdict == worse {
 		return err
 	}
-	return c.Run(ctx, g.runsWhile(g.mayStillShip, func() (*campaign.Job, error) {
+	return g.runAll(ctx, func() (*campaign.Job, error) {
 		if job := g.nextReplay(); job != nil {
 			return job, nil
 		}
 		return g.nextOfSearch()
-	}))
+	})
 }
 
 // retryLimit is how many unproductive runs the gate tolerates. The gate ends after this many runs
@@ -45,20 +48,26 @@ func (g *gate) run(ctx context.Context) error {
 // node was upgraded.
 const retryLimit = 5
 
-// runsWhile returns a function for [campaign.Campaign.Run] that takes runs from next as long as
-// shouldContinue returns true. A pair that has begun always gets its second run.
-func (g *gate) runsWhile(
-	shouldContinue func() bool, next func() (*campaign.Job, error),
-) func() (*campaign.Job, error) {
-	return func() (*campaign.Job, error) {
+// runAll makes the runs that next returns, and the second run of each pair. Once a failure has
+// rejected NEW, it interrupts the runs in progress. That adds no false alarm, since the tests of
+// failures allow for a decision after any pair.
+func (g *gate) runAll(ctx context.Context, next func() (*campaign.Job, error)) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	defer g.skipSecondRun()
+	return g.campaign.Run(ctx, func() (*campaign.Job, error) {
+		if g.isWorse() {
+			stop()
+			return nil, nil
+		}
 		if g.failedRuns >= retryLimit && g.searchOutcomes().Decided() == 0 {
 			return nil, g.firstErr
 		}
-		if job := g.secondRun(); job != nil || !shouldContinue() {
+		if job := g.secondRun(); job != nil {
 			return job, nil
 		}
 		return next()
-	}
+	})
 }
 
 // isWorse reports whether a failure has already rejected NEW.
@@ -67,13 +76,11 @@ func (g *gate) isWorse() bool {
 		slices.ContainsFunc(g.files, func(f *regressionFile) bool { return f.Result == fileFailed })
 }
 
-func (g *gate) mayStillShip() bool { return !g.isWorse() }
-
 // hasSuspect reports whether a few more replays are likely to reject NEW. They then come before the
 // search for further failures.
 func (g *gate) hasSuspect() bool {
 	f, _ := g.wantedReplay()
-	return f != nil && f.isSuspect() && g.mayStillShip()
+	return f != nil && f.isSuspect()
 }
 
 // maxLeadOverSearch is by how many runs the replays and the regression files together may be ahead
@@ -162,13 +169,13 @@ func (g *gate) compareSpeed(ctx context.Context) error {
 	c := g.campaign
 	defer func(atOnce int) { c.AtOnce = atOnce }(c.AtOnce)
 	c.AtOnce = min(c.AtOnce, maxAtOnce())
-	shouldContinue := func() bool {
-		f, _ := g.wantedReplay()
-		return f == nil && g.hasCapacityForPair() && g.mayStillShip()
-	}
 	began := time.Now()
-	err := c.Run(ctx, g.runsWhile(shouldContinue,
-		func() (*campaign.Job, error) { return g.nextOfSeries(), nil }))
+	err := g.runAll(ctx, func() (*campaign.Job, error) {
+		if f, _ := g.wantedReplay(); f != nil || !g.hasCapacityForPair() {
+			return nil, nil
+		}
+		return g.nextOfSeries(), nil
+	})
 	g.speedTook += time.Since(began)
 	return cmp.Or(err, g.startErr)
 }

@@ -3,15 +3,15 @@ package compare
 import (
 	"cmp"
 	"slices"
+	"strings"
 
-	"github.com/raftcheck/raftcheck/campaign"
-	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
-	"github.com/raftcheck/raftcheck/triage/night"
 )
 
 // searchEnded records a random run.
@@ -46,7 +46,7 @@ func (g *gate) recordNoVerdict(p run.Plan, res run.Result, evidence failure.Run)
 		keep = g.recordOccurrence(f, p, res, evidence)
 	}
 	if !keep {
-		campaign.RemoveRun(res)
+		g.discard(res)
 	}
 	return true
 }
@@ -67,7 +67,7 @@ func (g *gate) recordSingleRun(p run.Plan, res run.Result, evidence failure.Run)
 	}
 	g.addFieldFindings()
 	if !keep {
-		campaign.RemoveRun(res)
+		g.discard(res)
 	}
 }
 
@@ -83,7 +83,7 @@ func (g *gate) endPair(p *pair) {
 		if isExample || g.recordError(res) {
 			p.runs[side].Dir = "" // so that nothing removes it
 		} else if !slices.Contains(g.measuredPairs(), p) {
-			campaign.RemoveRun(res)
+			g.discard(res)
 		}
 	}
 }
@@ -100,10 +100,11 @@ func (g *gate) removeMeasuredRuns(r *comparison) {
 		for _, res := range p.runs {
 			namesRun := func(m metricChange) bool { return slices.Contains(m.Runs, res.Dir) }
 			if !slices.ContainsFunc(r.Metrics, namesRun) {
-				campaign.RemoveRun(res)
+				g.discard(res)
 			}
 		}
 	}
+	r.Notes = collect.AppendUnique(r.Notes, g.notes...)
 }
 
 // recordError records a run that raftcheck could not complete, and reports whether to keep the run.
@@ -117,16 +118,16 @@ func (g *gate) recordError(res run.Result) (keep bool) {
 	return g.failedRuns <= retryLimit
 }
 
-// discardCutRun removes a run that did not end in time. If no run has had a verdict, it adds a note
-// on what this run was waiting for.
-func (g *gate) discardCutRun(res run.Result) {
-	if res.CutWhile != "" && g.searchOutcomes().Decided() == 0 {
-		g.addNote("The budget ran out while a run was " + res.CutWhile)
+// discard removes a run, or adds a note on it; see [campaign.Campaign.Discard].
+func (g *gate) discard(res run.Result) {
+	if note := g.campaign.Discard(res); note != "" {
+		g.addNote(phrase.Capitalize(strings.TrimSuffix(note, ".")))
 	}
-	campaign.RemoveRun(res)
 }
 
-// evidenceOf returns what a run has shown, with the known issues applied.
+// evidenceOf returns what a run has shown, and counts its known issues.
 func (g *gate) evidenceOf(res run.Result) failure.Run {
-	return resultfiles.FillRow(&night.Run{System: g.search.System}, res, "", g.search.Known)
+	evidence := res.Evidence()
+	g.search.Known.Count(evidence)
+	return evidence
 }

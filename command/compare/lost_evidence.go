@@ -93,7 +93,7 @@ func triesIn(side int, rep *runreport.Report) (all []subjectTries) {
 // add counts a pair that has ended.
 func (s *series) add(p *pair) {
 	s.ended++
-	if p.runs[oldSide].Cut || p.runs[newSide].Cut {
+	if p.isCut() {
 		return
 	}
 	if s.onNew == nil {

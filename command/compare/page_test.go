@@ -42,7 +42,7 @@ func TestPageIsGreenOnlyForWhatPassed(t *testing.T) {
 		gate, plain, says string
 	}{
 		{"nothing fails", always(valid, valid), nil, "✓–✓✓✓", "✓––✓✓", "NEW is no worse than OLD."},
-		{"a new failure", always(valid, showing("<img>")), nil, "✗–✗––", "✗––––",
+		{"a new failure", always(valid, showing("<img>")), nil, "✗––––", "✗––––",
 			"NEW has a failure that OLD never showed: &lt;img&gt;"},
 		{"a failure of both", always(stale, stale), nil, "–––✓✓", "–––✓✓", "Failing in both builds"},
 		{"a known issue", always(stale, stale), func(s *simulation) { s.known = knownStaleRead(t) },
@@ -79,7 +79,7 @@ func TestRejectionAdvisesNoBudget(t *testing.T) {
 	s.opts.Budget = 6 * time.Minute
 	a := s.gate(t)
 	text := textOf(a)
-	if a.Verdict != worse || !strings.Contains(text, "required runs had a verdict") ||
+	if a.Verdict != worse || !strings.Contains(text, "search: NEW was rejected before") ||
 		strings.Contains(text+htmlOf(t, a.page()), "--budget") {
 		t.Errorf("want a rejection after a short search, and no advice on the budget, got\n%s", text)
 	}
@@ -162,11 +162,16 @@ func TestLinksAreRelativeToThePage(t *testing.T) {
 }
 
 func TestTheRowOfUpgradesCountsUpgrades(t *testing.T) {
-	r := simulationOf(always(showing(), showing("stale read"))).gate(t)
+	r := simulationOf(func(_ int, q run.Request) runtest.Run {
+		if q.Config.UpgradeTo != "" {
+			return showing("stale read")
+		}
+		return showing()
+	}).gate(t)
 	want := fmt.Sprintf("%s; %d showed a failure, which may hide others; "+
-		"new in this build: stale read", r.Upgrades.text(), r.Upgrades.Runs)
-	if got := r.overview(upgradesPart).Text; got != want {
-		t.Errorf("got  %s\nwant %s", got, want)
+		"new in this build: stale read, in an upgrade", r.Upgrades.text(), r.Upgrades.Runs)
+	if row := r.overview(upgradesPart); row.Text != want || row.Badge.Mark() != "✗" {
+		t.Errorf("got  %s %s\nwant ✗ %s", row.Badge.Mark(), row.Text, want)
 	}
 }
 

@@ -31,12 +31,24 @@ type pair struct {
 	keepNewRun           bool // the run of NEW is an example of a finding
 }
 
+// isCut reports whether a run of the pair was stopped before its end.
+func (p *pair) isCut() bool { return p.evidence[oldSide].Cut || p.evidence[newSide].Cut }
+
 // secondRun returns the run on NEW of a pair whose run on OLD has begun, or nil.
 func (g *gate) secondRun() *campaign.Job {
 	if n := len(g.inProgress); n > 0 && g.inProgress[n-1].runsBegun == 1 {
 		return g.job(g.inProgress[n-1])
 	}
 	return nil
+}
+
+// skipSecondRun ends a pair whose run on NEW has not begun, so that its run on OLD is not lost.
+func (g *gate) skipSecondRun() {
+	if n := len(g.inProgress); n > 0 && g.inProgress[n-1].runsBegun == 1 {
+		p := g.inProgress[n-1]
+		p.runsBegun++
+		g.runEnded(p, newSide, run.Result{Interrupted: true})
+	}
 }
 
 // beginPair returns the first run of another pair of a series, or nil if a build cannot run it.
@@ -155,7 +167,7 @@ func (g *gate) countPairs() {
 		switch {
 		case p.replayedPlan != nil:
 			p.replayedPlan.inProgress--
-		case p.runs[oldSide].Cut || p.runs[newSide].Cut: // an incomplete pair measures nothing
+		case p.isCut(): // an incomplete pair measures nothing
 		case p.series == &g.failover.series:
 			g.failover.endedPairs = append(g.failover.endedPairs, p)
 		case p.series == &g.speedSeries:

@@ -71,12 +71,12 @@ func (g *gate) nextErrorCheck() *campaign.Job {
 		return nil // the note says that OLD did not run the plan
 	}
 	g.errorChecksBegun++
-	return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
+	return &campaign.Job{Request: q, Interrupted: g.discard, Ended: func(res run.Result) {
 		if isComplete(res) {
 			e.checks++
 		}
 		g.recordNotices(oldSide, p, res)
-		campaign.RemoveRun(res)
+		g.discard(res)
 	}}
 }
 

@@ -97,7 +97,7 @@ func (g *gate) readRegression(path string) error {
 // addRegression adds the trial of a regression file.
 func (g *gate) addRegression(file string, t *trial.Trial) {
 	f := &regressionFile{File: file, Result: fileUnfinished, Needed: t.Needed, trial: t}
-	t.Row.System, t.Known, t.Interrupted = g.search.System, g.search.Known, g.discardCutRun
+	t.Row.System, t.Known, t.Interrupted = g.search.System, g.search.Known, g.discard
 	t.Ended = func(r trial.Run) { g.regressionEnded(f, r) }
 	g.files = append(g.files, f)
 }
@@ -150,8 +150,8 @@ func (g *gate) regressionsDir() string {
 	return regression.DefaultDir
 }
 
-// result says what the runs of the file have shown.
-func (f *regressionFile) result(opts Options) result {
+// fileResult says what the runs of a file have shown.
+func (g *gate) fileResult(f *regressionFile) result {
 	r := result{part: filesPart, name: "regression file " + f.File, outcome: tolerated,
 		label: f.Result, text: f.File + ": " + f.Result}
 	switch f.Result {
@@ -167,8 +167,10 @@ func (f *regressionFile) result(opts Options) result {
 		r.text += " (" + f.trial.Status().Shortfall() + ")"
 		r.reason = "The regression file " + f.File + " did not finish: " + f.trial.Status().Shortfall()
 		r.advice.text = "Check that the file's faults and workload can run on NEW, then compare again."
-		if !f.trial.IsOver() {
-			r.advice.effort = opts.twiceTheBudget()
+		if !f.trial.IsOver() && g.isWorse() { // the gate has ended early
+			r.outcome = untested
+		} else if !f.trial.IsOver() {
+			r.advice.effort = g.opts.twiceTheBudget()
 		}
 	}
 	return r

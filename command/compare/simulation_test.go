@@ -2,6 +2,7 @@ package compare
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -28,7 +29,7 @@ import (
 // builds says what happens in a run of OLD or NEW.
 type builds func(side int, q run.Request) runtest.Run
 
-// simulation is a comparison whose runs are made up, one at a time.
+// simulation is a comparison whose runs are made up, by default one at a time.
 type simulation struct {
 	builds   builds
 	opts     Options
@@ -42,8 +43,16 @@ type simulation struct {
 	firstDir string
 	// hasAPI says that the store has its own requests as well as keys.
 	hasAPI bool
+	// regressionFile is the text of a regression file, or "".
+	regressionFile string
+	// replace may be set to give another result for the nth run, counted from 1.
+	replace func(ctx context.Context, n int) (_ run.Result, ok bool)
+
+	mu sync.Mutex // guards made, and serializes the calls of builds
 	// made counts the runs of each build.
 	made [2]int
+	// took is the duration of the latest gate.
+	took time.Duration
 }
 
 func simulationOf(b builds) *simulation {
@@ -53,23 +62,32 @@ func simulationOf(b builds) *simulation {
 }
 
 func (s *simulation) env() run.Env {
-	return run.Env{Stderr: io.Discard, Simulate: func(ctx context.Context, q run.Request) run.Result {
+	simulate := func(ctx context.Context, q run.Request) run.Result {
 		q.Coverage = s.coverage
 		side := newSide
 		if q.Config.Image == "old" && q.Config.UpgradeTo == "" {
 			side = oldSide
 		}
+		s.mu.Lock()
 		s.made[side]++
-		res := s.builds(side, q).Simulate(ctx, q)
+		n, script := s.made[oldSide]+s.made[newSide], s.builds(side, q)
+		s.mu.Unlock()
+		if s.replace != nil {
+			if res, ok := s.replace(ctx, n); ok {
+				return res
+			}
+		}
+		res := script.Simulate(ctx, q)
 		if res.Report != nil {
 			res.Report.Run.Workload = q.Config.Workload
 		}
-		if s.made[oldSide]+s.made[newSide] == 1 {
+		if n == 1 {
 			res.Took += s.firstDelay
 			res.Dir = s.firstDir
 		}
 		return res
-	}}
+	}
+	return run.Env{Stderr: io.Discard, Known: s.known, Simulate: simulate}
 }
 
 func testBuilds() (sides [2]build) {
@@ -134,12 +152,21 @@ func (s *simulation) gate(t *testing.T) (a *comparison) {
 		}
 		g.search.Space, g.search.Request, g.search.Known = space, s.request, s.known
 		s.coverage = g.env.Coverage
-		g.search.Scenarios.TimeShare, g.campaign.AtOnce = 0, 1
+		g.search.Scenarios.TimeShare, g.campaign.AtOnce = 0, max(s.opts.Jobs, 1)
 		s.plan(t, g)
+		if s.regressionFile != "" {
+			path := filepath.Join(t.TempDir(), "file.yaml")
+			err := os.WriteFile(path, []byte(s.regressionFile), 0o644)
+			if err := errors.Join(err, g.readRegression(path)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		began := time.Now()
 		if err := g.run(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		a = g.evaluate(false)
+		a, s.took = g.evaluate(false), time.Since(began)
+		g.removeMeasuredRuns(a)
 		a.Coverage = g.coverage.save(t.TempDir())
 	})
 	return a

@@ -132,7 +132,7 @@ func (g *gate) nextUpgrade() *campaign.Job {
 		var q run.Request
 		if q, err = g.search.Request(in); err == nil {
 			u.begun++
-			return &campaign.Job{Request: q, Interrupted: g.discardCutRun,
+			return &campaign.Job{Request: q, Interrupted: g.discard,
 				Ended: func(res run.Result) { g.upgradeEnded(q, res) }}
 		}
 	}

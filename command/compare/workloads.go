@@ -121,7 +121,7 @@ func (g *gate) addWorkloads(r *comparison) {
 				res.outcome, res.reason = undecided, "Only NEW has the workload "+w.name
 				res.advice.text = "Give both builds the same system file, or add --search."
 			}
-		case !g.isWorse():
+		default:
 			res = g.requireRuns(res, "The test of the workload "+w.name, w.onNew, g.pairsPerWorkload())
 		}
 		r.add(res)

@@ -270,10 +270,15 @@ func (x *search) recordStartedSettings() {
 	summary.Started[x.System] = x.Space.Started()
 }
 
-// discardRun removes a run that ended early. If the search has no other runs, its row says what
-// this run was waiting for, and the run stays for its logs.
+// discardRun removes a run that ended early, or says why it stays; see [campaign.Campaign.Discard].
+// If the search has no other runs, its row says so.
 func (x *search) discardRun(res run.Result) {
 	x.addPhases(res)
+	note := x.Campaign.Discard(res)
+	if note == "" {
+		return
+	}
+	x.night.addNote("in the search of %s, %s", x.System, note)
 	if row := x.night.rowOf(x.placeholder.Name); res.Cut && len(x.Outcomes) == 0 && row.Why == nil {
 		row.Why, row.Dir = []string{x.night.whyCut(res)}, res.Dir
 		// A boot that has taken most of the run's time may hang, and then no budget helps.
@@ -282,9 +287,7 @@ func (x *search) discardRun(res run.Result) {
 			row.Why = []string{fmt.Sprintf("after %v its cluster had not started, and the run was %s",
 				res.BootTime().Round(time.Second), res.CutWhile)}
 		}
-		return
 	}
-	campaign.RemoveRun(res)
 }
 
 // addRow adds the row of a run to a group. It removes the run's directory unless keep is set.
