@@ -27,7 +27,7 @@ func (l Launch) source() sut.Source {
 // build that may surprise the user.
 func (p *Plan) FindBuild(ctx context.Context, notes io.Writer) error {
 	if !p.KnowsBuilds() {
-		p.OtherBuild = p.Rights() != p.savedRights() // another kind of cluster
+		p.OtherBuild = p.Rights().KnowsBuild != p.savedRights().KnowsBuild // another kind of cluster
 		return nil
 	}
 	notify := func(text string) { fmt.Fprintln(notes, terminal.Sanitize(text)) }

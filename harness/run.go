@@ -165,6 +165,7 @@ func (r *run) drive(ctx context.Context) error {
 	stop := in.start(clientCtx)
 	defer stop()
 	meter := r.newUsageMeter()
+	meter.watchesSelf = rights.On(r.Runtime.Name()).RealTime
 	meter.recordWait = func(ctx context.Context, f string, id sut.NodeID, a, b nodeusage.Sample) {
 		w.send(ctx, observation(b.Time, f, string(id), nodeusage.WaitBetween(a, b)))
 	}

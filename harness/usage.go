@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/nodeusage"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/harness/timeline"
 	"github.com/raftcheck/raftcheck/harness/timing"
 )
@@ -36,6 +37,8 @@ type usageMeter struct {
 	// recordWait records that a node was [history.Starved] or [timeline.Busy] between two samples. If
 	// raftcheck itself was starved, id is empty.
 	recordWait func(ctx context.Context, f string, id sut.NodeID, from, to nodeusage.Sample)
+	// watchesSelf turns [usageMeter.watchSelf] on.
+	watchesSelf bool
 
 	mu      sync.Mutex // guards the fields below
 	enc     *json.Encoder
@@ -46,7 +49,7 @@ type usageMeter struct {
 // newUsageMeter finds the nodes that can be measured, spares included. There may be none.
 func (r *run) newUsageMeter() *usageMeter {
 	m := &usageMeter{run: r, hosts: map[sut.NodeID]cluster.Pod{}}
-	if r.Usage == nil {
+	if r.Usage == nil || !rights.On(r.Runtime.Name()).RealLoad {
 		return m
 	}
 	m.enc = json.NewEncoder(r.Usage)
@@ -64,7 +67,9 @@ func (m *usageMeter) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	m.load = nodeusage.Load{}
 	var wg sync.WaitGroup
-	wg.Go(func() { m.watchSelf(ctx) })
+	if m.watchesSelf {
+		wg.Go(func() { m.watchSelf(ctx) })
+	}
 	for id := range m.hosts {
 		wg.Go(func() {
 			ticker := time.NewTicker(usageInterval)

@@ -17,6 +17,9 @@ const (
 
 // announceEstimate says how long the run should take, if the cluster serves after one election.
 func (r *activeRun) announceEstimate() {
+	if !r.Rights().RealTime {
+		return
+	}
 	startupTime := usualOverhead + r.Capabilities.ElectionTimeout
 	r.estimate = time.Since(r.began) + startupTime + r.expectedRemainingTime(0)
 	r.say("the run should take about %s", timing.RoundUp(r.estimate))
@@ -26,7 +29,7 @@ func (r *activeRun) announceEstimate() {
 // more than a quarter, and by more than noticeableError.
 func (r *activeRun) correctEstimate(boot time.Duration) {
 	total := time.Since(r.began) + r.expectedRemainingTime(boot)
-	if (total - r.estimate).Abs() > max(noticeableError, r.estimate/4) {
+	if r.estimate > 0 && (total-r.estimate).Abs() > max(noticeableError, r.estimate/4) {
 		r.say("the run is now expected to take about %s in total", timing.RoundUp(total))
 	}
 }

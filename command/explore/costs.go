@@ -3,6 +3,7 @@ package explore
 import (
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/host/cgroup"
 	"github.com/raftcheck/raftcheck/run"
@@ -55,12 +56,16 @@ func (s Space) featuresOf(in run.Plan) featureSet {
 // the CPU time that was reserved for the run if that is more: a run that mostly waits still keeps
 // another run from starting.
 func (s *Search) cost(phases ...timing.Phase) time.Duration {
+	used := timing.CPU(phases).Total()
+	if !rights.On(s.Space.Base.Runtime).RealTime {
+		return used
+	}
 	var took time.Duration
 	for _, p := range phases {
 		took += p.Took
 	}
 	cpusPerRun := cgroup.CPUs() / float64(max(s.Campaign.AtOnce, 1))
-	return max(timing.CPU(phases).Total(), time.Duration(float64(took)*cpusPerRun))
+	return max(used, time.Duration(float64(took)*cpusPerRun))
 }
 
 // affordableSpace returns the space without the features that have had more than their share.

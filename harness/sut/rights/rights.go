@@ -18,9 +18,18 @@ type Set struct {
 	SeesProcesses bool
 	// KnowsBuild says that raftcheck can tell whether two runs test the same build.
 	KnowsBuild bool
+
+	// The remaining rights depend on the runtime, so only [On] grants them.
+
+	// RealTime says that the clock of a run is the clock of the machine. A run then lasts as long as
+	// its phases, and a timer that fires late shows that the machine is busy.
+	RealTime bool
+	// RealLoad says that the nodes use the CPUs, memory and disks of a machine as they would in
+	// production, so that their usage and their waits are worth measuring.
+	RealLoad bool
 }
 
-// For returns all rights on a cluster that raftcheck starts, and none on any other.
+// For returns the rights on a cluster that raftcheck starts, and none on any other.
 func For(started bool) Set {
 	return Set{CreatesNodes: started, SoleUser: started, SeesProcesses: started, KnowsBuild: started}
 }
@@ -29,7 +38,11 @@ func For(started bool) Set {
 func Of(s sut.System) Set { return For(attachspec.Of(s) == nil) }
 
 // On returns the rights on the clusters of a runtime.
-func On(runtime string) Set { return For(runtime != attachspec.Runtime) }
+func On(runtime string) Set {
+	s := For(runtime != attachspec.Runtime)
+	s.RealTime, s.RealLoad = true, runtime != "fake"
+	return s
+}
 
 // In returns the rights that raftcheck had in a recorded run.
 func In(h *history.Header) Set { return For(h.Attached == nil) }
