@@ -147,7 +147,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 				break
 			}
 			n, q := begun, job.Request
-			q.Watch.OnFailure = failing.add
+			q.Watch = q.Watch.And(failing.watch)
 			begun++
 			running++
 			if q.InMemory() {
@@ -177,7 +177,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		slots.release(!finished.job.Request.InMemory())
 		failing.printNew(c.Progress)
 		c.recordDuration(finished)
-		finished.res.PrintUnhealed(finished.job.Request.Watch.Log)
+		finished.res.PrintUnhealed(finished.job.Request.Watch)
 		if IsFatal(finished.res.Failure) {
 			err = cmp.Or(err, finished.res.Failure)
 		} else if finished.res.Outcome() != failure.Failed {

@@ -94,7 +94,7 @@ func TestARemoteEngineGetsAClusterForEachCPU(t *testing.T) {
 		running, most := 0, 0
 		c := Campaign{AtOnce: 100, Until: time.Now().Add(time.Minute)}
 		c.do = func(ctx context.Context, q run.Request) run.Result {
-			q.Watch.RemoteEngine(cpus)
+			q.Watch(run.Event{RemoteCPUs: cpus})
 			return lasting(ctx, q)
 		}
 		runAll(t, &c, func() (*Job, error) {

@@ -21,7 +21,7 @@ func TestTheDeadlineCutsRunsThatHang(t *testing.T) {
 			c := &Campaign{AtOnce: 2, Until: time.Now().Add(61 * time.Second)}
 			ctx, stop := terminal.NewProgress(&out, &out).Start(t.Context())
 			c.measure, c.do = always, func(ctx context.Context, q run.Request) run.Result {
-				q.Watch.OnActivity("waiting for n1 to serve")
+				q.Watch(run.Event{Activity: "waiting for n1 to serve"})
 				<-ctx.Done()
 				return run.Result{Checked: checkedAs(verdict), Cut: timing.IsCut(ctx)}
 			}

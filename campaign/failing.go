@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/report/render"
+	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -18,18 +19,21 @@ type failingRuns struct {
 	pendingLines []string // not printed yet
 }
 
-// add queues a line for a failure that the run in runDir shows, unless a failure with this name has
-// been seen before. It implements [run.Watch.OnFailure].
-func (f *failingRuns) add(failureName cause.ID, runDir string) {
+// watch queues a line for the failure in an event, unless a failure with this name has been seen
+// before.
+func (f *failingRuns) watch(e run.Event) {
+	if e.Failing.IsZero() {
+		return
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.seenNames == nil {
 		f.seenNames = map[cause.ID]bool{}
 	}
-	if !f.seenNames[failureName] {
-		f.seenNames[failureName] = true
+	if !f.seenNames[e.Failing] {
+		f.seenNames[e.Failing] = true
 		f.pendingLines = append(f.pendingLines, fmt.Sprintf("failing %s  %s (ending this run early)",
-			render.Printable(failure.DisplayNameOf(failureName)), runDir))
+			render.Printable(failure.DisplayNameOf(e.Failing)), e.Dir))
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 
 	"github.com/shirou/gopsutil/v4/cpu"
 
-	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/internal/host/cgroup"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/provision"
@@ -64,21 +63,22 @@ func newLoadGauge() *loadGauge {
 		quotaUsed: make([]time.Duration, len(quotas))}
 }
 
-// watch calls do with hooks in q that keep g.booting and g.remoteCPUs up to date.
+// watch calls do, and keeps g.booting and g.remoteCPUs up to date by the events of the run.
 func (g *loadGauge) watch(
 	ctx context.Context, q run.Request, do func(context.Context, run.Request) run.Result,
 ) run.Result {
 	g.pool.Store(q.Machine)
 	g.booting.Add(1)
-	markBooted, onProgress := sync.OnceFunc(func() { g.booting.Add(-1) }), q.Watch.Progress
+	markBooted := sync.OnceFunc(func() { g.booting.Add(-1) })
 	defer markBooted()
-	q.Watch.RemoteEngine = func(cpus int) { g.remoteCPUs.Store(int64(cpus)) }
-	q.Watch.Progress = func(p harness.Progress) {
-		markBooted()
-		if onProgress != nil {
-			onProgress(p)
+	q.Watch = q.Watch.And(func(e run.Event) {
+		switch {
+		case e.RemoteCPUs > 0:
+			g.remoteCPUs.Store(int64(e.RemoteCPUs))
+		case e.Progress != nil:
+			markBooted()
 		}
-	}
+	})
 	return do(ctx, q)
 }
 

@@ -13,13 +13,12 @@ type runFunc = func(context.Context, run.Request) run.Result
 // withProgress wraps do so that each run appears in the command's progress display.
 func withProgress(do runFunc) runFunc {
 	return func(ctx context.Context, q run.Request) run.Result {
-		task, onActivity := terminal.ProgressOf(ctx).BeginRun(), q.Watch.OnActivity
-		q.Watch.OnActivity = func(text string) {
-			task.SetActivity(text)
-			if onActivity != nil {
-				onActivity(text)
+		task := terminal.ProgressOf(ctx).BeginRun()
+		q.Watch = q.Watch.And(func(e run.Event) {
+			if e.Activity != "" {
+				task.SetActivity(e.Activity)
 			}
-		}
+		})
 		res := do(ctx, q)
 		task.End(res.Outcome())
 		return res

@@ -132,8 +132,8 @@ type BootError struct {
 	// Ended reports that the node's process exited by itself.
 	Ended bool
 
-	// noCluster is true if the runtime failed to create the cluster, so that --keep would not help.
-	noCluster bool
+	// NoCluster is true if the runtime failed to create the cluster, so that --keep would not help.
+	NoCluster bool
 }
 
 func (e *BootError) Error() string {
@@ -153,7 +153,7 @@ func (e *BootError) Hint() string {
 			"/dev/stderr instead of /proc/1/fd, and start the store without an init system"
 	}
 	const byHand = "run the node by hand to see why it does not start"
-	if e.noCluster {
+	if e.NoCluster {
 		return byHand
 	}
 	return byHand + ", or keep the cluster with raftcheck test --keep"
@@ -177,7 +177,7 @@ func asBootError(err error, spec cluster.Spec) error {
 	if tail != "" {
 		tail = "  " + strings.ReplaceAll(tail, "\n", "\n  ")
 	}
-	boot := &BootError{Node: node, Tail: tail, Ended: true, noCluster: true,
+	boot := &BootError{Node: node, Tail: tail, Ended: true, NoCluster: true,
 		Text: fmt.Sprintf("node %s stopped %s as soon as it was started", node, code)}
 	if refused, ok := errors.AsType[*outside.Error](err); ok {
 		return refused.Explain(boot)

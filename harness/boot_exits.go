@@ -196,9 +196,10 @@ type exitsError struct {
 	text string
 }
 
-func (e exitsError) Error() string { return e.text }
-func (e exitsError) Unwrap() error { return e.err }
+func (e exitsError) Error() string      { return e.text }
+func (e exitsError) Unwrap() error      { return e.err }
+func (exitsError) Is(target error) bool { return target == ErrNodesExited }
 
-// NodesExited is a marker method. It tells commands that the boot failed because nodes exited, so
-// they should not suggest corrections to the system file.
-func (exitsError) NodesExited() {}
+// ErrNodesExited matches the error of a boot that failed because nodes exited. Commands should then
+// suggest no corrections to the system file.
+var ErrNodesExited = errors.New("nodes exited during the boot")

@@ -31,7 +31,7 @@ func (r *activeRun) addRequests(
 		return nil
 	}
 	opts := apirun.Options{API: source.APIGenerator(), System: capability.Of(r.System),
-		HasOneClient: test.Concurrency == 1, IsTrial: r.IsTrial, Proofs: r.Proofs}
+		HasOneClient: test.Concurrency == 1, IsTrial: r.IsTrial, Proofs: &r.proofs}
 	installs := raftevent.NewInstalls(installing)
 	feed := test.Spec.Lines
 	test.Spec.Lines = func(node sut.NodeID, line []byte) {

@@ -23,8 +23,8 @@ func runWithProofs(t *testing.T, s *listStore, seed uint64, proofs *api.Proofs) 
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		res = Do(t.Context(), Request{Spec: spec, Proofs: proofs, NoReference: keepsList,
-			Watch: Watch{Progress: s.watch}})
+		res = Do(t.Context(), Request{Spec: spec, Proofs: proofs, Watch: s.watch,
+			Options: Options{NoReference: keepsList}})
 	})
 	return res
 }
@@ -103,7 +103,7 @@ func TestASingleRunLeavesOutNoWrite(t *testing.T) {
 	for seed := range uint64(20) {
 		spec := listSpec(t, s, api.Workload, seed)
 		spec.SendAllWrites()
-		load := (&activeRun{Request: Request{Spec: spec}}).load()
+		load := (&activeRun{Order: Order{Spec: spec}}).load()
 		ops := spec.Workload.Operations(newRand(seed, operationsStream), load)
 		g := ops.(interface{ APIGenerator() *api.Generator }).APIGenerator()
 		if got := slices.DeleteFunc(capability.Of(s).API.WriteNames(), g.Chooses); len(got) > 0 {

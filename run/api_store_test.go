@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -86,10 +85,13 @@ func (s *listStore) Dial(ctx context.Context, n sut.Node) (sut.Conn, error) {
 }
 
 // watch records the active faults.
-func (s *listStore) watch(p harness.Progress) {
+func (s *listStore) watch(e Event) {
+	if e.Progress == nil {
+		return
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.faults = append(s.faults, p.Broken...)
+	s.faults = append(s.faults, e.Progress.Broken...)
 }
 
 func (s *listStore) had(fault string) bool { return slices.Contains(s.faults, fault) }

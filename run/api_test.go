@@ -44,8 +44,8 @@ const keepsList = "the list outlives its cluster"
 func runList(t *testing.T, s *listStore, spec Spec) (res Result) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		res = Do(t.Context(), Request{Spec: spec, NoReference: keepsList,
-			Watch: Watch{Progress: s.watch}})
+		res = Do(t.Context(), Request{Spec: spec, Options: Options{NoReference: keepsList},
+			Watch: s.watch})
 	})
 	if res.Failure != nil {
 		t.Fatal(res.Failure)
@@ -261,10 +261,10 @@ func TestARunThatWaitsNamesTheReadAndTheRule(t *testing.T) {
 	var wasShown atomic.Bool
 	spec := listSpec(t, s, api.Workload, 1)
 	synctest.Test(t, func(t *testing.T) {
-		watch := Watch{OnActivity: func(text string) {
-			wasShown.CompareAndSwap(false, strings.Contains(text, "version to settle: "+varied))
-		}}
-		res = Do(t.Context(), Request{Spec: spec, NoReference: keepsList, Watch: watch})
+		watch := func(e Event) {
+			wasShown.CompareAndSwap(false, strings.Contains(e.Activity, "version to settle: "+varied))
+		}
+		res = Do(t.Context(), Request{Spec: spec, Options: Options{NoReference: keepsList}, Watch: watch})
 	})
 	var summary strings.Builder
 	if err := res.Report.WriteText(&summary, runreport.Options{Brief: true}); err != nil {

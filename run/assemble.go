@@ -39,16 +39,17 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		supportedOps)
 	clients, _ := c.Clients() // Resolve has checked this
 	test := &harness.Test{
-		Runtime: r.nodes.Runtime, Spec: r.clusterSpec(events),
+		Runtime: r.runtime, Spec: r.clusterSpec(events),
 		Operations: generator.Unless(
 			func() bool { return r.FailFast && r.liveCheck.violation != nil }, rateLimitedOps),
 		Unpaced: supportedOps, MustWrite: r.MustServe,
 		Final: ops.Final, OnlyWork: r.IsTrial,
-		Timing: func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
+		Timing: func() timing.Timing { return r.timing }, Stopwatch: r.stopwatch,
 		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
 		Readers:   r.readers(),
 		BootLimit: r.startLimit(), Inspect: r.inspector(ctx),
-		Usage: r.usageFile, Progress: r.Watch.Progress, Log: r.log,
+		Usage: r.usageFile, Log: r.log,
+		Progress:    func(p harness.Progress) { r.watch.send(Event{Progress: &p}) },
 		Booted:      func(onlyOne bool) { r.onlyOneServes = onlyOne },
 		FoundGroups: func(groups history.Groups) { r.groups = groups },
 	}
@@ -101,8 +102,8 @@ func (r *activeRun) clusterSpec(events *nemesis.Events) cluster.Spec {
 		// Runs in different runs directories have the same ID if they begin in the same second with
 		// the same workload and seed. The process ID keeps their clusters apart.
 		Run:    r.dir.ID() + "-" + strconv.Itoa(os.Getpid()),
-		System: r.System, Image: r.nodes.Image, Next: r.nodes.UpgradeImage,
-		Images: r.nodes.Images, Nodes: r.NodeCount(), Spares: max(r.spares(), r.sparesForSavedStates()),
+		System: r.System, Image: r.Nodes.Image, Next: r.Nodes.UpgradeImage,
+		Images: r.Nodes.Images, Nodes: r.NodeCount(), Spares: max(r.spares(), r.sparesForSavedStates()),
 		LogDir: r.dir.Path("nodes"), LogLimit: int64(r.Config.NodeLogLimit) << 20,
 		Lines: r.printedGoals.intercept(events.Feed),
 		Keep:  r.Config.Keep, Disk: r.NeedsDisks() || r.countsSyncs(),
@@ -110,7 +111,7 @@ func (r *activeRun) clusterSpec(events *nemesis.Events) cluster.Spec {
 	}
 }
 
-// replaceWork makes the test call [Request.InsteadOfWork] when the cluster has booted.
+// replaceWork makes the test call [Attendant.InsteadOfWork] when the cluster has booted.
 func (r *activeRun) replaceWork(ctx context.Context, test *harness.Test) {
 	newClients := test.Clients
 	test.Clients = func(clientCtx context.Context, c cluster.Cluster, now func() time.Duration,
@@ -182,7 +183,7 @@ func (s *Spec) lacksFunction(function string) bool {
 
 // addSteps adds the scheduler of the plan. client carries out the client's steps, and may be nil.
 func (r *activeRun) addSteps(test *harness.Test, client *apirun.Client, events *nemesis.Events) {
-	if len(r.Schedule.FaultSteps()) == 0 && !r.hasExternalFaults() { // it needs no final heal
+	if len(r.Schedule.FaultSteps()) == 0 && !r.HasExternalFaults() { // it needs no final heal
 		if client != nil {
 			client.Scheduler = nemesis.WithoutFaults(*r.Schedule)
 		}
@@ -190,7 +191,7 @@ func (r *activeRun) addSteps(test *harness.Test, client *apirun.Client, events *
 	}
 	test.Degradations = r.degradations
 	test.FaultsAtOnce = r.Schedule.AtOnce()
-	if r.hasExternalFaults() {
+	if r.HasExternalFaults() {
 		test.FaultsAtOnce = config.MaxNodes
 	}
 	test.Nemesis = func(runEnv harness.Site) (harness.Nemesis, error) {
@@ -205,7 +206,7 @@ func (r *activeRun) addSteps(test *harness.Test, client *apirun.Client, events *
 		if client != nil {
 			client.Scheduler = n
 		}
-		if r.hasExternalFaults() {
+		if r.HasExternalFaults() {
 			n.Drive(r.Commands, r.Responses)
 		}
 		return n, nil
@@ -285,22 +286,22 @@ func (s *Spec) spares() int {
 	if s.Capabilities.Membership == nil {
 		return 0
 	}
-	if s.hasExternalFaults() {
+	if s.HasExternalFaults() {
 		return s.Config.Nodes // any number may be requested
 	}
 	return s.Schedule.Spares(s.Config.Nodes)
 }
 
-// countsSyncs reports whether the nodes are inspected, and the machine can count their syncs.
+// countsSyncs reports whether the run asks to count the syncs of the nodes, and the machine can.
 func (r *activeRun) countsSyncs() bool {
-	if r.Inspect == nil {
+	if !r.CountSyncs {
 		return false
 	}
-	reason, probed := r.missingCapabilities()[wire.BreakDisks]
+	reason, probed := r.missingCapabilities(r.Nodes)[wire.BreakDisks]
 	return probed && reason == ""
 }
 
-// inspector returns the [harness.Test.Inspect] callback. It calls [Request.Inspect], if that is
+// inspector returns the [harness.Test.Inspect] callback. It calls [Attendant.Inspect], if that is
 // set, and collects the coverage at the end of the run.
 func (r *activeRun) inspector(ctx context.Context) func(cluster.Cluster) func() {
 	return func(c cluster.Cluster) func() {

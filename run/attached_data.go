@@ -3,13 +3,11 @@ package run
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
-	"github.com/raftcheck/raftcheck/run/cli/terminal"
 )
 
 // choosePrefix gives a run on a running cluster a fresh prefix for its data, so that it shares no
@@ -54,18 +52,5 @@ func (r *activeRun) removeData(ctx context.Context) {
 	}
 	if err != nil {
 		r.sayAlways("the cluster may still have %s: %v", c.OwnData, r.secrets.redactError(err))
-	}
-}
-
-// sayAlways is like [activeRun.say], but falls back to [Watch.Log] if [Watch.OnPhase] is nil, as it
-// is in commands that make many runs. It hides no secrets, since that could garble the name of the
-// run's data. The caller must filter text that comes from the store.
-func (r *activeRun) sayAlways(format string, args ...any) {
-	text := fmt.Sprintf(format, args...)
-	r.log.Debug(text)
-	if r.Watch.OnPhase != nil {
-		r.Watch.OnPhase(text)
-	} else if r.Watch.Log != nil {
-		fmt.Fprintln(r.Watch.Log, terminal.Sanitize(text))
 	}
 }

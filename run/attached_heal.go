@@ -1,7 +1,6 @@
 package run
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,36 +54,37 @@ func (r *activeRun) recordUnhealed(err error) bool {
 		before, after, _ := strings.Cut(err.Error(), e.Error())
 		filtered := *e
 		filtered.Reason = r.secrets.Text(e.Reason)
-		r.healErr = &unhealedError{fmt.Sprintf("NOT HEALED: %s%v%s\n%s", r.secrets.Text(before),
-			&filtered, r.secrets.Text(after), e.Hint())}
+		r.ending.Unhealed = fmt.Sprintf("NOT HEALED: %s%v%s\n%s", r.secrets.Text(before),
+			&filtered, r.secrets.Text(after), e.Hint())
 		r.healFailed = !e.CommandsRan
-		r.log.Debug(UnhealedNotice(r.healErr)) // raftcheck may be killed before it reports
+		r.log.Debug(r.ending.Unhealed) // raftcheck may be killed before it reports
 	}
 	return ok
 }
 
 // withUnhealed puts a failed heal, if there was any, before err.
-func (r *activeRun) withUnhealed(err error) error {
-	if r.healErr == nil || err == nil || errors.Is(err, r.healErr) {
-		return cmp.Or(err, r.healErr)
+func (e *Ending) withUnhealed(err error) error {
+	switch {
+	case e.Unhealed == "" || UnhealedNotice(err) != "":
+		return err
+	case err == nil:
+		return &unhealedError{e.Unhealed}
 	}
-	return fmt.Errorf("%w; %w", r.healErr, err)
+	return fmt.Errorf("%w; %w", &unhealedError{e.Unhealed}, err)
 }
 
 // addUnhealed adds a failed heal to a result. The failure is reported even if the run was
 // interrupted or ran out of budget.
-func (r *activeRun) addUnhealed(res *Result) {
-	res.Failure = r.withUnhealed(res.Failure)
-	res.Cut = res.Cut && (r.healErr == nil || res.Checked.Verdict == check.Invalid)
+func (e *Ending) addUnhealed(res *Result) {
+	res.Failure = e.withUnhealed(res.Failure)
+	res.Cut = res.Cut && (e.Unhealed == "" || res.Checked.Verdict == check.Invalid)
 }
 
 // cleanupContext returns a context that outlives ctx, and ends at most grace after the budget of
 // ctx. On a running cluster it never ends, because the heal must finish however long it takes.
 // Commands and checkers still have their own time limits.
-func (r *activeRun) cleanupContext(
-	ctx context.Context, grace time.Duration,
-) (context.Context, func()) {
-	if !r.Rights().CreatesNodes {
+func (s *Spec) cleanupContext(ctx context.Context, grace time.Duration) (context.Context, func()) {
+	if !s.Rights().CreatesNodes {
 		return context.WithoutCancel(ctx), func() {}
 	}
 	return timing.Linger(ctx, grace)
@@ -105,8 +105,8 @@ func (r *activeRun) protectHeal(ctx context.Context) (stop func()) {
 	})
 	return func() {
 		defer release()
-		usesFaults := len(r.Faults) > 0 || r.hasExternalFaults()
-		if !cancel() && isInterrupted(ctx) && usesFaults && r.healErr == nil {
+		usesFaults := len(r.Faults) > 0 || r.HasExternalFaults()
+		if !cancel() && isInterrupted(ctx) && usesFaults && r.ending.Unhealed == "" {
 			r.sayAlways("all faults of this run were healed")
 		}
 	}

@@ -22,7 +22,7 @@ func (s *Spec) attachedHeader() *history.Attached {
 		return nil
 	}
 	h := &history.Attached{Endpoints: map[string]string{}, Logs: c.Can(attachspec.Log)}
-	h.Passive = len(s.Schedule.FaultSteps()) == 0 && !s.hasExternalFaults()
+	h.Passive = len(s.Schedule.FaultSteps()) == 0 && !s.HasExternalFaults()
 	h.BootLimit = s.Config.BootLimit
 	h.LoadBalancer, h.Prefix = string(c.Balancer.ID), c.Prefix
 	for _, n := range c.WithBalancer() {
@@ -34,11 +34,11 @@ func (s *Spec) attachedHeader() *history.Attached {
 // announceNoFaults tells the user if a run on a running cluster will inject no faults, because the
 // system file has no commands for the requested groups of faults. It must be called before the plan
 // is generated.
-func (r *activeRun) announceNoFaults() {
-	if !r.Rights().CreatesNodes && r.Schedule == nil && len(r.Faults) == 0 &&
-		!slices.Contains(r.Config.Faults, "none") {
-		r.say("this run injects no faults, since the system file has no commands for the group %s, "+
-			"such as attach.kill and attach.start", strings.Join(r.Config.Faults, " or "))
+func (s *Spec) announceNoFaults(n narrator) {
+	if !s.Rights().CreatesNodes && s.Schedule == nil && len(s.Faults) == 0 &&
+		!slices.Contains(s.Config.Faults, "none") {
+		n.say("this run injects no faults, since the system file has no commands for the group %s, "+
+			"such as attach.kill and attach.start", strings.Join(s.Config.Faults, " or "))
 	}
 }
 

@@ -38,7 +38,7 @@ func doModified(t *testing.T, modify func(s *Spec, interrupt func())) (res Resul
 		ctx, interrupt := context.WithCancel(t.Context())
 		defer interrupt()
 		modify(&spec, interrupt)
-		res = Do(ctx, Request{Spec: spec, Watch: Watch{OnPhase: func(string) {}}})
+		res = Do(ctx, Request{Spec: spec})
 	})
 	return res
 }
@@ -169,7 +169,7 @@ func TestAClosedNetworkExplainsOnlyABuildThatNeverStarted(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Test(t, func(t *testing.T) {
-			res = Do(t.Context(), Request{Spec: spec, Machine: machine, MustServe: true})
+			res = Do(t.Context(), Request{Spec: spec, Machine: machine, Options: Options{MustServe: true}})
 		})
 		return res
 	}

@@ -1,9 +1,11 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -14,38 +16,39 @@ import (
 // ctx ends is "cut": it is cancelled, and has [timing.EndedBy] to finish. If a call that cannot be
 // cancelled blocks it for longer, withinBudget abandons the run. The cluster's reaper process then
 // removes the nodes when raftcheck exits.
-func (r *activeRun) withinBudget(
-	ctx context.Context, do func(context.Context,
-	) Result) (res Result) {
-	graceCtx, cancel := r.cleanupContext(ctx, timing.EndedBy)
+func withinBudget(ctx context.Context, q Request, do func(Request) Result) (res Result) {
+	began := time.Now()
+	graceCtx, cancel := q.cleanupContext(ctx, timing.EndedBy)
 	defer cancel()
-	r.activity.Store(new("preparing the nodes"))
-	r.stopwatch.Tell = func(activity string) {
-		if !timing.IsCut(ctx) {
-			r.activity.Store(&activity)
+	var mu sync.Mutex // guards dir and activity
+	dir, activity := "", "preparing the nodes"
+	q.Watch = q.Watch.And(func(e Event) {
+		mu.Lock()
+		defer mu.Unlock()
+		if dir = cmp.Or(e.Dir, dir); e.Activity != "" && !timing.IsCut(ctx) {
+			activity = e.Activity
 		}
-		if r.Watch.OnActivity != nil {
-			r.Watch.OnActivity(activity)
-		}
-	}
+	})
 	done := make(chan Result, 1)
-	go func() { done <- do(ctx) }()
+	go func() { done <- do(q) }()
+	isAbandoned := false
 	select {
 	case res = <-done:
-		r.addUnhealed(&res)
 	case <-graceCtx.Done():
-		res = Result{Cut: true, Failure: r.cutError()}
+		isAbandoned = true
 	}
-	res.Took = time.Since(r.began)
-	if res.Cut {
-		res.CutWhile = *r.activity.Load()
+	mu.Lock()
+	defer mu.Unlock()
+	if isAbandoned {
+		res = Result{Dir: dir, Cut: true, Failure: timing.ErrBudget}
+	}
+	if res.Took = time.Since(began); res.Cut {
+		res.CutWhile = activity
+	}
+	if res.Report == nil && errors.Is(res.Failure, timing.ErrBudget) {
+		res.Failure = fmt.Errorf("%w while the run was %s", res.Failure, activity)
 	}
 	return res
-}
-
-// cutError says why a run that was cut has no report.
-func (r *activeRun) cutError() error {
-	return fmt.Errorf("%w while the run was %s", timing.ErrBudget, *r.activity.Load())
 }
 
 // awaitRemoval waits until the cluster is removed, but at most until grace after the end of the

@@ -42,11 +42,11 @@ func doWithin(t *testing.T, s Spec, budget time.Duration) (Result, map[string]ti
 		start := time.Now()
 		ctx, cancel := timing.WithBudget(t.Context(), start.Add(budget))
 		defer cancel()
-		res = Do(ctx, Request{Spec: s, Watch: Watch{OnActivity: func(text string) {
-			if _, seen := began[text]; !seen {
-				began[text] = time.Since(start)
+		res = Do(ctx, Request{Spec: s, Watch: func(e Event) {
+			if e.Activity != "" && began[e.Activity] == 0 {
+				began[e.Activity] = time.Since(start)
 			}
-		}}})
+		}})
 		time.Sleep(2 * time.Hour) // an abandoned run ends
 	})
 	if res.Took > budget+timing.EndedBy {

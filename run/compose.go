@@ -26,13 +26,13 @@ var runtimeDifferences = map[string]string{
 
 // announceDifferences tells the author of a system file what the nodes see that they would not see
 // under Docker or Compose.
-func (r *activeRun) announceDifferences() {
-	notes := r.ComposeNotes()
-	if text := runtimeDifferences[r.Config.Runtime]; text != "" && r.Capabilities.Described {
+func (s *Spec) announceDifferences(n narrator) {
+	notes := s.ComposeNotes()
+	if text := runtimeDifferences[s.Config.Runtime]; text != "" && s.Capabilities.Described {
 		notes = append(notes, "unlike under docker run, "+text)
 	}
 	for _, note := range notes {
-		r.say("%s", note)
-		r.log.Debug(note)
+		n.say("%s", note)
+		n.log.Debug(note)
 	}
 }

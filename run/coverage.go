@@ -37,8 +37,7 @@ func (p *printedGoals) intercept(next func(sut.NodeID, []byte)) func(sut.NodeID,
 	}
 }
 
-// collectCoverage fetches the coverage from the agents of a cluster. It passes the coverage to
-// [Request.Coverage] if that is set, and otherwise saves it in the run's directory.
+// collectCoverage fetches the coverage from the agents of a cluster.
 func (r *activeRun) collectCoverage(ctx context.Context, c cluster.Cluster) {
 	var agents []coverage.Agent
 	for _, n := range cluster.AllNodes(c) {
@@ -51,15 +50,25 @@ func (r *activeRun) collectCoverage(ctx context.Context, c cluster.Cluster) {
 	r.printedGoals.mu.Unlock()
 	set := coverage.Collect(ctx, r.System.Name(), agents, printed)
 	set.Hide(r.secrets.Text)
-	switch {
-	case set.IsEmpty():
-	case r.Coverage != nil:
-		r.Coverage(r.Config, set)
-	default:
-		if err := set.Save(r.dir.Dir(), output.Write); err != nil {
-			r.log.Warn("save the coverage", "error", err)
-			return
-		}
-		r.coverage = set.Summary()
+	if !set.IsEmpty() {
+		r.ending.Coverage, r.ending.RawProfiles = set, set.RawProfiles
 	}
+}
+
+// deliverCoverage passes the coverage of the run to [Request.Coverage] if that is set. Otherwise it
+// saves the coverage in the run's directory, and returns [Result.Coverage].
+func (p *Prepared) deliverCoverage() *coverage.Summary {
+	set := p.ending.Coverage
+	if set == nil {
+		return nil
+	}
+	if set.RawProfiles = p.ending.RawProfiles; p.q.Coverage != nil {
+		p.q.Coverage(p.q.Config, set)
+		return nil
+	}
+	if err := set.Save(p.dir.Dir(), output.Write); err != nil {
+		p.log.Warn("save the coverage", "error", err)
+		return nil
+	}
+	return set.Summary()
 }

@@ -47,10 +47,10 @@ func (r *activeRun) crashStateOptions() *crashstate.Options {
 
 // sparesForSavedStates returns how many spare nodes the cluster needs so that the node of every
 // saved crash state exists. A state may come from a node that joined during its run.
-func (q *Request) sparesForSavedStates() (spares int) {
-	for _, saved := range q.SavedCrashStates {
+func (o *Order) sparesForSavedStates() (spares int) {
+	for _, saved := range o.SavedCrashStates {
 		n, _ := strconv.Atoi(strings.TrimPrefix(saved.Node, "n")) // an unknown node is not tested
-		spares = max(spares, n-q.NodeCount())
+		spares = max(spares, n-o.NodeCount())
 	}
 	return spares
 }

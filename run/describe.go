@@ -251,11 +251,11 @@ func (e *BuildMismatchError) Hint() string {
 
 // checkDigests returns a [BuildMismatchError] if a build is not the build that the request asks
 // for.
-func (r *activeRun) checkDigests() error {
-	for i, want := range r.Digests {
+func checkDigests(digests []string, builds []history.Build) error {
+	for i, want := range digests {
 		var got history.Build
-		if i < len(r.nodes.Builds) {
-			got = r.nodes.Builds[i]
+		if i < len(builds) {
+			got = builds[i]
 		}
 		if !strings.HasPrefix(got.Digest, "sha256:"+strings.TrimPrefix(want, "sha256:")) {
 			return &BuildMismatchError{want, got}

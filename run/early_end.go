@@ -109,11 +109,11 @@ func (r *activeRun) watchForFailure(ctx context.Context, test *harness.Test) (st
 	ctx, cancel := context.WithCancel(ctx)
 	w := &failureWatch{snapshot: r.snapshot}
 	test.CertainFailure = func(recordedUntil time.Time) string {
-		r.earlyFailure = w.poll(ctx, recordedUntil)
-		if !r.earlyFailure.IsZero() && r.Watch.OnFailure != nil {
-			r.Watch.OnFailure(r.earlyFailure, r.dir.Dir())
+		r.ending.EndedBy = w.poll(ctx, recordedUntil)
+		if !r.ending.EndedBy.IsZero() {
+			r.watch.send(Event{Failing: r.ending.EndedBy, Dir: r.Dir})
 		}
-		return r.earlyFailure.String()
+		return r.ending.EndedBy.String()
 	}
 	return func() {
 		cancel()

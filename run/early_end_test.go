@@ -31,7 +31,7 @@ func doLong(t *testing.T, ends *failure.Selection, set func(*config.Config)) (re
 		set(cfg)
 	})
 	synctest.Test(t, func(t *testing.T) {
-		res = Do(t.Context(), Request{Spec: spec, EndsEarlyFor: ends})
+		res = Do(t.Context(), Request{Spec: spec, Options: Options{EndsEarlyFor: ends}})
 	})
 	if res.Failure != nil {
 		t.Fatal(res.Failure)

@@ -2,13 +2,14 @@ package run
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"log/slog"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/observe/api"
-	"github.com/raftcheck/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/run/catalog"
+	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/run/provision"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -27,7 +28,7 @@ type Env struct {
 	NewContainers bool
 	Coverage      CoverageFunc
 	Proofs        *api.Proofs
-	// Maintainable lists the system files for which [Request.MayMaintain] is set.
+	// Maintainable lists the system files for which [Options.MayMaintain] is set.
 	Maintainable []string
 	// Simulate replaces real runs if it is set: [Do] returns its result, and starts no cluster. Tests
 	// use it to exercise commands that make many runs.
@@ -52,8 +53,19 @@ func (e Env) Request(p Plan) (Request, error) {
 
 // RequestFor is [Env.Request] for settings that have been resolved.
 func (e Env) RequestFor(spec Spec) Request {
-	return Request{Spec: spec, Version: version.String(), simulate: e.Simulate, Known: e.Known,
+	return Request{Spec: spec, simulate: e.Simulate, Known: e.Known, Watch: e.printErrors,
 		Machine: e.Machine, NewContainers: e.NewContainers, Coverage: e.Coverage, Proofs: e.Proofs,
-		MayMaintain: slices.Contains(e.Maintainable, spec.Config.System),
-		Watch:       Watch{Log: e.Stderr, Level: slog.LevelError}}
+		Options: Options{LogLevel: slog.LevelError,
+			MayMaintain: slices.Contains(e.Maintainable, spec.Config.System)}}
+}
+
+// printErrors is the [Watch] that prints only log messages and notices.
+func (e Env) printErrors(event Event) {
+	switch {
+	case e.Stderr == nil:
+	case event.Log != "":
+		fmt.Fprint(e.Stderr, event.Log)
+	case event.Notice != "":
+		fmt.Fprintln(e.Stderr, terminal.Sanitize(event.Notice))
+	}
 }

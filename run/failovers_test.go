@@ -89,8 +89,11 @@ func TestSlowElectionsKeepTheNamedFaults(t *testing.T) {
 // doAndListen makes a run, and returns its messages and activities too.
 func doAndListen(ctx context.Context, s Spec) (Result, string) {
 	var lines []string
-	add := func(text string) { lines = append(lines, text) }
-	res := Do(ctx, Request{Spec: s, Watch: Watch{OnPhase: add, OnActivity: add}})
+	res := Do(ctx, Request{Spec: s, Watch: func(e Event) {
+		if text := e.Message + e.Activity; text != "" {
+			lines = append(lines, text)
+		}
+	}})
 	return res, strings.Join(slices.Compact(lines), "\n")
 }
 

@@ -2,7 +2,6 @@ package run
 
 import (
 	"context"
-	"log/slog"
 
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -12,19 +11,22 @@ import (
 
 // Inputs returns the [Result.Inputs] that a run would have now. It builds what the run would build,
 // but starts no node.
-func (s *Spec) Inputs(ctx context.Context) (_ []runfacts.Input, err error) {
-	r := &activeRun{Request: Request{Spec: *s}, log: slog.New(slog.DiscardHandler)}
-	r.Faults = nil // so that the machine is not probed
-	if r.nodes, err = r.provisionNodes(ctx); err != nil {
+func (s *Spec) Inputs(ctx context.Context) ([]runfacts.Input, error) {
+	q := Request{Spec: *s}
+	q.Faults = nil // so that the machine is not probed
+	nodes, err := q.provisionNodes(ctx, newNarrator(s, q.LogLevel, nil))
+	if err != nil {
 		return nil, err
 	}
-	defer r.nodes.Close()
-	return r.identifyInputs(ctx)
+	defer nodes.Close()
+	return q.identifyInputs(ctx, nodes)
 }
 
-// identifyInputs returns the digests of everything that the run tests. r.nodes must be set.
-func (r *activeRun) identifyInputs(ctx context.Context) ([]runfacts.Input, error) {
-	return r.nodes.Inputs(ctx, r.Config, r.System, newSecretFilter(r.secretOptions()...).Bytes)
+// identifyInputs returns the digests of everything that the run tests.
+func (s *Spec) identifyInputs(
+	ctx context.Context, nodes *provision.Ready,
+) ([]runfacts.Input, error) {
+	return nodes.Inputs(ctx, s.Config, s.System, newSecretFilter(s.secretOptions()...).Bytes)
 }
 
 // SetupDigest returns the digest that the history of a run would have now as its setup.

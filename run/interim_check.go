@@ -35,7 +35,7 @@ func (r *activeRun) snapshot() func(context.Context) []findingID {
 }
 
 // findingsThatEndRun checks the first size bytes of the history, and returns the findings that
-// [Request.EndsEarlyFor] selects.
+// [Options.EndsEarlyFor] selects.
 func (r *activeRun) findingsThatEndRun(
 	ctx context.Context, size int64,
 ) (found []findingID, err error) {

@@ -17,11 +17,11 @@ import (
 // may use it.
 type checkingRecorder struct {
 	harness.Recorder
-	checker     *linearizability.Live  // nil for models that cannot be checked live
-	canCheck    func(*history.Op) bool // whether checker supports a client's operation
-	nextIndex   int64
-	violation   *check.Finding       // the first violation
-	onViolation func(*check.Finding) // may be nil
+	checker   *linearizability.Live  // nil for models that cannot be checked live
+	canCheck  func(*history.Op) bool // whether checker supports a client's operation
+	nextIndex int64
+	violation *check.Finding // the first violation
+	watch     Watch          // receives it
 
 	staleReads bool // reads may be stale, so they are not checked
 }
@@ -31,10 +31,10 @@ func CanFailFast(w workloads.Workload) bool { return workloads.TraitsOf(w).Live 
 
 // newCheckingRecorder adds a live checker to a recorder, if the workload has one.
 func newCheckingRecorder(
-	rec harness.Recorder, workload workloads.Workload, onViolation func(*check.Finding),
+	rec harness.Recorder, workload workloads.Workload, watch Watch,
 ) *checkingRecorder {
 	recorder := &checkingRecorder{Recorder: rec, canCheck: workloads.TraitsOf(workload).Live,
-		onViolation: onViolation}
+		watch: watch}
 	if recorder.canCheck != nil {
 		recorder.checker = linearizability.NewLive()
 	}
@@ -68,9 +68,7 @@ func (r *checkingRecorder) Append(op history.Op) error {
 		// Reads were skipped above, so a compare-and-set saw the old value. That is a lost update.
 		r.violation.Class = string(class.LostUpdate)
 	}
-	if r.onViolation != nil {
-		r.onViolation(r.violation)
-	}
+	r.watch.send(Event{Anomaly: r.violation})
 	return nil
 }
 

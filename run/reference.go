@@ -19,7 +19,7 @@ import (
 )
 
 // The reasons for which a run gets no reference runs. The exported ones are for
-// [Request.NoReference].
+// [Options.NoReference].
 const (
 	ReferenceShareIsUsed api.Reason = "reference runs had used up their share of the search"
 	NeedsNoReference     api.Reason = "the failure needs none"
@@ -32,7 +32,7 @@ func (r *activeRun) whyNoReference() api.Reason {
 	switch clients, _ := r.Config.Clients(); { // Resolve has checked this
 	case clients != 1:
 		return severalClients
-	case !r.earlyFailure.IsZero():
+	case !r.ending.EndedBy.IsZero():
 		return endedEarly
 	}
 	return r.NoReference
@@ -94,7 +94,7 @@ func (r *activeRun) referenceRun(
 	defer func() { _ = os.RemoveAll(spec.LogDir) }() // the history says why a reference run has failed
 	calm := &reference.Cluster{System: r.Capabilities,
 		Patience: max(r.timing.RecoveryLimit, timing.ShortWait)}
-	outcome, err := harness.Run(ctx, &harness.Test{Runtime: r.nodes.Runtime, Spec: spec,
+	outcome, err := harness.Run(ctx, &harness.Test{Runtime: r.runtime, Spec: spec,
 		BootLimit: r.startLimit(), Log: r.log.With("cluster", "reference"),
 		Clients: func(
 			ctx context.Context, c cluster.Cluster, now func() time.Duration,

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -174,10 +173,10 @@ func newRand(seed uint64, purpose string) *rand.Rand {
 }
 
 // provisionNodes prepares the runtime, and the programs or images of the nodes.
-func (r *activeRun) provisionNodes(ctx context.Context) (*provision.Ready, error) {
-	c := &r.Config
-	if r.runtime != nil {
-		ready := &provision.Ready{Runtime: r.runtime, Image: c.Image, UpgradeImage: c.UpgradeTo}
+func (q *Request) provisionNodes(ctx context.Context, n narrator) (*provision.Ready, error) {
+	c := &q.Config
+	if q.InMemory() {
+		ready := &provision.Ready{Runtime: c.Runtime, Image: c.Image, UpgradeImage: c.UpgradeTo}
 		for _, src := range []sut.Source{{Binary: c.Binary, Image: c.Image}, {Image: c.UpgradeTo}} {
 			if b, err := provision.FindBuild(ctx, src, c.Runtime); src != (sut.Source{}) && err == nil {
 				ready.Builds = append(ready.Builds, b)
@@ -187,24 +186,24 @@ func (r *activeRun) provisionNodes(ctx context.Context) (*provision.Ready, error
 	}
 	if c.Runtime == "" {
 		var why error
-		if c.Runtime, why = provision.ChooseRuntime(ctx, r.Machine, r.log); why != nil {
-			r.say("%s: the nodes run in Linux namespaces (--runtime local)", provision.DockerProblem(why))
+		if c.Runtime, why = provision.ChooseRuntime(ctx, q.Machine, n.log); why != nil {
+			n.say("%s: the nodes run in Linux namespaces (--runtime local)", provision.DockerProblem(why))
 		}
 	}
-	r.announceDifferences()
+	q.announceDifferences(n)
 	return provision.Open(ctx, provision.Request{
-		Runtime: c.Runtime, System: r.System, Log: r.log, Progressf: r.say,
+		Runtime: c.Runtime, System: q.System, Log: n.log, Progressf: n.say,
 		Source:       sut.Source{Image: c.Image, Binary: c.Binary, Dockerfile: c.Dockerfile},
-		UpgradeBuild: c.UpgradeTo, BuildCache: r.BuildCache, Probe: r.needsProbe() || r.Inspect != nil,
-		Machine: r.Machine, NewContainers: r.NewContainers,
+		UpgradeBuild: c.UpgradeTo, BuildCache: q.BuildCache, Probe: q.needsProbe() || q.CountSyncs,
+		Machine: q.Machine, NewContainers: q.NewContainers,
 	})
 }
 
 // needsProbe reports whether the machine must be probed, because a fault would be dropped if the
 // machine did not support it.
-func (r *activeRun) needsProbe() bool {
-	return r.Schedule == nil && slices.ContainsFunc(r.Faults, func(f nemesis.Fault) bool {
-		return !r.isNamed(f) && slices.ContainsFunc(nemesis.Needs(f), func(need string) bool {
+func (s *Spec) needsProbe() bool {
+	return s.Schedule == nil && slices.ContainsFunc(s.Faults, func(f nemesis.Fault) bool {
+		return !s.isNamed(f) && slices.ContainsFunc(nemesis.Needs(f), func(need string) bool {
 			return need != wire.CutLinks && need != wire.SignalProcesses // which every machine has
 		})
 	})
@@ -213,28 +212,27 @@ func (r *activeRun) needsProbe() bool {
 // Probe returns the capabilities that the machine lacks, without making the run. It returns nil if
 // the nodes cannot be prepared; the run itself then says why.
 func Probe(ctx context.Context, q Request) MissingCapabilities {
-	r := &activeRun{Request: q, log: slog.New(slog.DiscardHandler)}
-	var err error
-	if r.nodes, err = r.provisionNodes(ctx); err != nil {
+	nodes, err := q.provisionNodes(ctx, newNarrator(&q.Spec, q.LogLevel, nil))
+	if err != nil {
 		return nil
 	}
-	defer r.nodes.Close()
-	return r.missingCapabilities()
+	defer nodes.Close()
+	return q.missingCapabilities(nodes)
 }
 
 // missingCapabilities returns the capabilities that this machine lacks. It returns nil if the probe
-// failed or was not needed; see [activeRun.needsProbe].
-func (r *activeRun) missingCapabilities() MissingCapabilities {
-	if r.nodes.Capabilities == nil {
+// failed or was not needed; see [Spec.needsProbe].
+func (s *Spec) missingCapabilities(nodes *provision.Ready) MissingCapabilities {
+	if nodes.Capabilities == nil {
 		return nil
 	}
 	missing := MissingCapabilities{}
-	for _, a := range r.nodes.Capabilities {
+	for _, a := range nodes.Capabilities {
 		missing[a.Name] = a.Missing
 	}
-	node := r.Config.Binary
-	if r.Config.Runtime == "local" {
-		node = r.nodes.Image
+	node := s.Config.Binary
+	if s.Config.Runtime == "local" {
+		node = nodes.Image
 	}
 	if node != "" && executable.IsBinary(node) && !executable.IsGo(node) {
 		missing[wire.SkewMonotonic] = "the node is not a pure Go program"
@@ -243,19 +241,19 @@ func (r *activeRun) missingCapabilities() MissingCapabilities {
 }
 
 // announceDropped says which faults of the groups are not in the plan.
-func (r *activeRun) announceDropped(d DroppedFaults) {
+func (s *Spec) announceDropped(n narrator, d DroppedFaults) {
 	for _, text := range d.Sentences() {
-		r.say("%s", text)
+		n.say("%s", text)
 	}
 	if d.NoTime == 0 {
 		return
 	}
-	if r.slowElections {
-		r.say("an election takes up to %v, so there is time for only %d of %d faults: %s; use --faults "+
-			"to name others", r.Capabilities.ElectionTimeout, len(r.Faults), len(r.Faults)+d.NoTime,
-			strings.Join(r.Config.Faults, ", "))
+	if s.slowElections {
+		n.say("an election takes up to %v, so there is time for only %d of %d faults: %s; use --faults "+
+			"to name others", s.Capabilities.ElectionTimeout, len(s.Faults), len(s.Faults)+d.NoTime,
+			strings.Join(s.Config.Faults, ", "))
 	} else {
-		r.say("there is time for only %d of %d faults; these were chosen at random: %s", len(r.Faults),
-			len(r.Faults)+d.NoTime, strings.Join(r.Config.Faults, ", "))
+		n.say("there is time for only %d of %d faults; these were chosen at random: %s", len(s.Faults),
+			len(s.Faults)+d.NoTime, strings.Join(s.Config.Faults, ", "))
 	}
 }

@@ -57,18 +57,21 @@ func (s *Spec) secretOptions() (values []string) {
 // redactError returns err without secrets in its text.
 func (f secretFilter) redactError(err error) error { return secret.Error(err, f.Text) }
 
-// wrapContext returns a context from which f learns secrets, and whose observer of exchanges, if it
-// has one, gets no secrets.
-func (f secretFilter) wrapContext(ctx context.Context) context.Context {
-	ctx = secret.WithListener(ctx, f.learned.Add)
-	observe := exchange.Observer(ctx)
-	if observe == nil {
+// listen returns a context from which the run learns secrets, and passes them on as events. Its
+// exchanges reach [Attendant.Observe] without secrets.
+func (r *activeRun) listen(ctx context.Context) context.Context {
+	f := r.secrets
+	ctx = secret.WithListener(ctx, func(value string) {
+		f.learned.Add(value)
+		r.watch.send(Event{Secret: value})
+	})
+	if r.Observe == nil {
 		return ctx
 	}
 	return exchange.WithObserver(ctx, func(e exchange.Exchange) {
 		e.Request, e.Answer, e.Err = f.Text(e.Request), f.Text(e.Answer), f.redactError(e.Err)
 		e.FailedTemplate = f.Text(e.FailedTemplate)
-		observe(e)
+		r.Observe(e)
 	})
 }
 

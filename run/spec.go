@@ -88,7 +88,7 @@ func (s *Spec) OmittedWorkloads() (names []string) {
 // queue or its own requests. Each needs runs of its own. External faults allow only one run.
 func (s *Spec) FurtherWorkloads() []string {
 	return slices.DeleteFunc(s.OmittedWorkloads(), func(name string) bool {
-		return s.hasExternalFaults() || !slices.Contains(sut.Abilities(s.System), sut.AbleAll(name))
+		return s.HasExternalFaults() || !slices.Contains(sut.Abilities(s.System), sut.AbleAll(name))
 	})
 }
 
@@ -112,8 +112,8 @@ func (s *Spec) CheckVoters(requestedNodes int) error {
 // ExternalFaults is the value of --faults for faults that another program controls.
 const ExternalFaults = "external"
 
-// hasExternalFaults reports whether another program controls the faults of the run.
-func (s *Spec) hasExternalFaults() bool {
+// HasExternalFaults reports whether another program controls the faults of the run.
+func (s *Spec) HasExternalFaults() bool {
 	return s.Config.Plan == "" && slices.Contains(s.Config.Faults, ExternalFaults)
 }
 
@@ -214,7 +214,7 @@ func (s *Spec) addUpgrade() error {
 			return err
 		}
 	}
-	if cfg.Plan != "" || s.hasExternalFaults() || isNamed(cfg.Faults, nemesis.UpgradeFault) {
+	if cfg.Plan != "" || s.HasExternalFaults() || isNamed(cfg.Faults, nemesis.UpgradeFault) {
 		return nil
 	}
 	if slices.Equal(cfg.Faults, []string{"none"}) {
@@ -235,7 +235,7 @@ func (s *Spec) chooseFaults() (err error) {
 		if err := s.readPlan(); err != nil {
 			return settingError("plan", err)
 		}
-	case s.hasExternalFaults():
+	case s.HasExternalFaults():
 		if len(cfg.Faults) > 1 {
 			return exit.WithHint(errors.New(`the fault "external" cannot be combined with other faults`),
 				"use \"external\" alone; the external program can then inject any fault")

@@ -113,9 +113,8 @@ func TestAStorySendsItsFirstWritesToTheirRoles(t *testing.T) {
 
 func TestATrialOnlySuspects(t *testing.T) {
 	s := forgetful()
-	q := Request{Spec: storySpec(t, s, forgetfulStory), IsTrial: true, LastRead: "last",
-		NoReference: keepsList,
-		Watch:       Watch{Progress: s.watch}}
+	q := Request{Spec: storySpec(t, s, forgetfulStory), Watch: s.watch,
+		Options: Options{IsTrial: true, LastRead: "last", NoReference: keepsList}}
 	var res Result
 	synctest.Test(t, func(t *testing.T) { res = Do(t.Context(), q) })
 	got := apicheck.Suspected(historyOf(t, res))

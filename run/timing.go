@@ -1,6 +1,7 @@
 package run
 
 import (
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -9,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/run/settings"
 )
 
-// Working is the [Watch.OnActivity] of a run whose clients and faults proceed as planned.
+// Working is the [Event.Activity] of a run whose clients and faults proceed as planned.
 const Working = timing.Working
 
 // setTiming computes the times of the run once the cluster serves, and returns h with these times.
@@ -46,10 +47,10 @@ func (r *activeRun) setTiming(h history.Header, store timing.Store) (_ history.H
 	return h, err
 }
 
-// saveTiming saves the times of the run, and how long its phases took.
-func (r *activeRun) saveTiming() {
-	saved := timing.Saved{Timing: r.timing, Phases: r.stopwatch.Phases()}
-	if err := r.dir.WriteJSON(timing.File, saved); err != nil {
-		r.log.Warn("could not save the timings of the run", "error", err)
+// saveTiming saves the times of the run, and how long its phases took. judging has the last phase.
+func (p *Prepared) saveTiming(judging []timing.Phase) {
+	saved := timing.Saved{Timing: p.ending.Times.Timing, Phases: slices.Concat(p.phases, judging)}
+	if err := p.dir.WriteJSON(timing.File, saved); err != nil {
+		p.log.Warn("could not save the timings of the run", "error", err)
 	}
 }

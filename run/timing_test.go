@@ -97,9 +97,11 @@ func TestOnlyASlowStoreGetsMoreTime(t *testing.T) {
 				spec.runtime = slowRuntime{spec.runtime, c.runtime}
 				spec.System = slowStore{spec.System.(*fake.Store), time.Now().Add(c.runtime + c.store)}
 				told := false
-				res := Do(t.Context(), Request{Spec: spec, Watch: Watch{OnPhase: func(text string) {
-					told = told || strings.Contains(text, "1.5 times as long")
-				}}})
+				res := Do(t.Context(), Request{Spec: spec, Watch: func(e Event) {
+					if strings.Contains(e.Message, "1.5 times as long") {
+						told = true
+					}
+				}})
 				if res.Report == nil {
 					t.Fatal(res.Failure)
 				}

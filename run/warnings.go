@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"slices"
 	"strings"
@@ -11,17 +12,17 @@ import (
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 )
 
-// handler returns the handler that writes to w.Log. A user who asked for the log gets its records;
-// others get warnings as plain lines.
-func (w Watch) handler(secrets secretFilter) slog.Handler {
-	if w.Level < slog.LevelWarn {
-		return slog.NewTextHandler(secrets.wrapWriter(w.Log), &slog.HandlerOptions{Level: w.Level})
+// userHandler returns the handler that writes messages for the user to w. A user who asked for the
+// log gets its records; others get warnings as plain lines.
+func userHandler(w io.Writer, level slog.Level, secrets secretFilter) slog.Handler {
+	if level < slog.LevelWarn {
+		return slog.NewTextHandler(secrets.wrapWriter(w), &slog.HandlerOptions{Level: level})
 	}
-	var mu sync.Mutex // guards w.Log
-	return plainHandler{level: w.Level, print: func(text string) {
+	var mu sync.Mutex // guards w
+	return plainHandler{level: level, print: func(text string) {
 		mu.Lock()
 		defer mu.Unlock()
-		fmt.Fprintln(w.Log, terminal.Sanitize(secrets.Text(text)))
+		fmt.Fprintln(w, terminal.Sanitize(secrets.Text(text)))
 	}}
 }
 

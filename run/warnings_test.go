@@ -8,7 +8,7 @@ import (
 
 func TestWarningsArePlainLinesWithoutSecrets(t *testing.T) {
 	var out strings.Builder
-	log := slog.New(Watch{Log: &out, Level: slog.LevelWarn}.handler(newSecretFilter("opensesame")))
+	log := slog.New(userHandler(&out, slog.LevelWarn, newSecretFilter("opensesame")))
 	log.Info("hidden")
 	log.With("node", "n1").Warn("no status", "error", `bad token "opensesame"`)
 	if want := "warning: no status (node n1): bad token \"[secret]\"\n"; out.String() != want {

@@ -53,7 +53,7 @@ func (opts Options) onCluster(ctx context.Context, env run.Env, text string,
 	if err != nil {
 		return &SystemCheck{Result: run.Result{Failure: err}}, false
 	}
-	q.InsteadOfWork = func(ctx context.Context, c cluster.Cluster, clients harness.Clients) error {
+	insteadOfWork := func(ctx context.Context, c cluster.Cluster, clients harness.Clients) error {
 		serving := slices.DeleteFunc(c.Nodes(),
 			func(n sut.Node) bool { return !q.Capabilities.Kinds.Of(n.ID).Serves })
 		awaitPort(ctx, clients, capability.Of(q.System).API, serving)
@@ -61,7 +61,7 @@ func (opts Options) onCluster(ctx context.Context, env run.Env, text string,
 		hasWorked = err == nil
 		return err
 	}
-	sc, phases := opts.runQuietly(ctx, q)
+	sc, phases := opts.runQuietly(ctx, q, run.Attendant{InsteadOfWork: insteadOfWork})
 	if !hasWorked {
 		writeLine(env.Stderr, "%s", strings.Join(phases, "\n"))
 	}
@@ -85,15 +85,20 @@ func awaitPort(ctx context.Context, clients harness.Clients, d *api.Description,
 
 // runQuietly is [Options.run], but returns the phases of the run in place of showing them.
 func (opts Options) runQuietly(
-	ctx context.Context, q run.Request,
+	ctx context.Context, q run.Request, a run.Attendant,
 ) (_ *SystemCheck, phases []string) {
 	display := opts.Watch
 	opts.Watch = func(limit time.Duration) (run.Watch, func()) {
 		watch, stop := display(limit)
-		watch.OnPhase = func(text string) { phases = append(phases, text) }
-		return watch, stop
+		return func(e run.Event) {
+			if e.Message != "" {
+				phases = append(phases, e.Message)
+			} else {
+				watch(e)
+			}
+		}, stop
 	}
-	sc := opts.run(ctx, q)
+	sc := opts.run(ctx, q, a)
 	return sc, phases
 }
 
@@ -211,7 +216,7 @@ func (rc *requestCheck) reportFailure(
 	opts.Config.SystemSpec = rc.text
 	if q, err := env.Request(run.StoryPlan(opts.Config, story.Of(steps))); err == nil {
 		q.EndsEarlyFor = crashes()
-		if sc, _ := opts.runQuietly(ctx, q); sc.Outcome() == failure.Invalid {
+		if sc, _ := opts.runQuietly(ctx, q, run.Attendant{}); sc.Outcome() == failure.Invalid {
 			rc.addFinding("%s: %.200s\n  raftcheck replay %s", when, sc.Report.Headline,
 				shell.Quote(sc.Dir))
 			return

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"slices"
 	"strings"
@@ -100,7 +101,7 @@ func (opts Options) shortRun(
 	ctx context.Context, env run.Env, q run.Request, nodesDiffer bool,
 ) *SystemCheck {
 	if !q.Rights().CreatesNodes { // doctor injects faults only into its own nodes
-		return opts.run(ctx, q)
+		return opts.run(ctx, q, run.Attendant{})
 	}
 	runWith := func(steps []nemesis.Step) *SystemCheck {
 		steps = append(comparingSteps(&q.Spec, steps), steps...)
@@ -109,7 +110,7 @@ func (opts Options) shortRun(
 			return &SystemCheck{Result: run.Result{Failure: err}}
 		}
 		q.EndsEarlyFor = crashes()
-		return opts.run(ctx, q)
+		return opts.run(ctx, q, run.Attendant{})
 	}
 	sc := runWith(append(failoverSteps(q.Spec, false), adminSteps(&q.Spec)...))
 	if name := sc.unknownLeader(); name != "" && ctx.Err() == nil {
@@ -127,17 +128,19 @@ func (sc *SystemCheck) HasProblems() bool { return len(sc.problems) > 0 }
 
 // run makes a run, samples the requests that the system sends to its nodes, and, for a system file,
 // inspects the nodes.
-func (opts Options) run(ctx context.Context, q run.Request) *SystemCheck {
+func (opts Options) run(ctx context.Context, q run.Request, a run.Attendant) *SystemCheck {
 	sc := newSystemCheck(q.Spec)
 	var stopWatch func()
 	q.Watch, stopWatch = opts.Watch(q.Config.TimeLimit)
 	defer stopWatch()
+	q.LogLevel, a.Observe = slog.LevelWarn, sc.observe
 	runCtx, abortRun := context.WithCancelCause(ctx)
 	defer abortRun(nil)
 	if sc.hasSystemFile && q.Rights().SeesProcesses {
-		sc.watchNodes(ctx, &q, opts.StallTimeout, abortRun)
+		q.CountSyncs = true
+		a.Inspect = sc.watchNodes(ctx, &q, opts.StallTimeout, abortRun)
 	}
-	sc.Result = run.Do(exchange.WithObserver(runCtx, sc.observe), q)
+	sc.Result = a.Do(runCtx, q)
 	if timing.IsStalled(runCtx) && sc.Failure != nil {
 		sc.Failure = exit.WithHint(sc.Failure, strings.TrimSuffix(fmt.Sprintf(
 			"doctor gave up because all nodes were idle for %v, which --boot-limit turns off; %s",
@@ -154,28 +157,28 @@ func (opts Options) run(ctx context.Context, q run.Request) *SystemCheck {
 	return sc
 }
 
-// watchNodes makes q inspect the nodes at its end, and call abort if their boot stalls.
+// watchNodes returns the [run.Attendant.Inspect] for q, which inspects the nodes at the end of the
+// run, and calls abort if their boot stalls.
 func (sc *SystemCheck) watchNodes(
 	ctx context.Context, q *run.Request, stallTimeout time.Duration, abort func(error),
-) {
+) func(cluster.Cluster) func() {
 	bootCtx, endBoot := context.WithCancel(ctx)
 	if stallTimeout == 0 {
 		endBoot()
 	}
 	display := q.Watch
 	var hasServed atomic.Bool
-	q.Watch.Progress = func(p harness.Progress) {
-		endBoot() // progress is reported only after the boot
-		hasServed.Store(hasServed.Load() || p.Ok > 0)
-		display.Progress(p)
-	}
-	q.Watch.OnActivity = func(text string) {
-		if bootCtx.Err() == nil && !sc.awaitsLateNodes() {
-			text = timing.OrIdle(text, stallTimeout)
+	q.Watch = func(e run.Event) {
+		switch {
+		case e.Progress != nil:
+			endBoot() // progress is reported only after the boot
+			hasServed.Store(hasServed.Load() || e.Progress.Ok > 0)
+		case e.Activity != "" && bootCtx.Err() == nil && !sc.awaitsLateNodes():
+			e.Activity = timing.OrIdle(e.Activity, stallTimeout)
 		}
-		display.OnActivity(text)
+		display(e)
 	}
-	q.Inspect = func(c cluster.Cluster) func() {
+	return func(c cluster.Cluster) func() {
 		var watch sync.WaitGroup
 		watch.Go(func() {
 			if awaitStall(bootCtx, c, stallTimeout, sc.awaitsLateNodes) {
@@ -212,10 +215,7 @@ func (sc *SystemCheck) hasAcceptedWrite() bool {
 }
 
 // NodesExited reports whether the boot failed after nodes had exited.
-func (sc *SystemCheck) NodesExited() bool {
-	var exits interface{ NodesExited() }
-	return errors.As(sc.Failure, &exits)
-}
+func (sc *SystemCheck) NodesExited() bool { return errors.Is(sc.Failure, harness.ErrNodesExited) }
 
 func (sc *SystemCheck) observe(e exchange.Exchange) {
 	sc.mu.Lock()

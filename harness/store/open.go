@@ -35,6 +35,16 @@ func Open(store, ref string) (*Run, error) {
 	return openName(store, ref)
 }
 
+// Join opens the directory of a run in progress, which [Create] has made, perhaps in another
+// process. The caller closes the run.
+func Join(path string) (*Run, error) {
+	root, err := os.OpenRoot(path)
+	if err != nil {
+		return nil, fmt.Errorf("open run %s: %w", path, err)
+	}
+	return &Run{id: filepath.Base(path), runsDir: filepath.Dir(path), path: path, root: root}, nil
+}
+
 func openPath(path string, info fs.FileInfo) (*Run, error) {
 	if info.IsDir() || runsdir.LatestRun(path) != "" {
 		return openDir(path)

@@ -3,11 +3,13 @@ package provision
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"os"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/harness/wire"
@@ -57,7 +59,7 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	if cfg.DriverImage, err = q.driverImage(ctx, engine, cfg.ToolImage); err != nil {
+	if r.DriverImage, err = q.driverImage(ctx, engine, cfg.ToolImage); err != nil {
 		return nil, err
 	}
 	r.Engine = fmt.Sprintf("Docker %s, API %s", engine.Version, engine.Speaks)
@@ -67,14 +69,28 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 		return nil, err
 	}
 	r.Capabilities, r.engine = capabilities, engine
+	r.Runtime, r.NewContainers = q.Runtime, q.NewContainers
+	r.ToolImage, r.ToolBinary = cfg.ToolImage, cfg.ToolBinary
+	return r, nil
+}
+
+// connectDocker is [Ready.Connect] for Docker.
+func (r *Ready) connectDocker(
+	ctx context.Context, m *Machine, log *slog.Logger,
+) (_ cluster.Runtime, disconnect func(), err error) {
+	engine, err := m.connect(ctx, log)
+	if err != nil {
+		return nil, nil, err
+	}
+	cfg := docker.Config{ToolImage: r.ToolImage, ToolBinary: r.ToolBinary, DriverImage: r.DriverImage,
+		Log: log}
 	if executable, err := os.Executable(); err == nil { // otherwise there is no reaper process
 		cfg.Guardian = []string{executable, "guardian"}
 	}
-	if q.Machine != nil && !q.NewContainers {
-		cfg.Pool = q.Machine.pool
+	if m != nil && !r.NewContainers {
+		cfg.Pool = m.pool
 	}
-	r.Runtime = docker.New(engine, cfg)
-	return r, nil
+	return docker.New(engine, cfg), func() { _ = engine.Close() }, nil // it only closes connections
 }
 
 // reapDead removes what dead runs have left on the engine.

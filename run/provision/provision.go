@@ -47,9 +47,14 @@ type Request struct {
 	Progressf func(format string, args ...any)
 }
 
-// Ready is the prepared runtime. The caller closes it.
+// Ready is the prepared runtime. The caller closes it. [Ready.Connect] needs only the exported
+// fields, which can be saved as JSON.
 type Ready struct {
-	Runtime cluster.Runtime
+	// Runtime is the name of the runtime. NewContainers is as in the [Request].
+	Runtime       string
+	NewContainers bool
+	// ToolImage, ToolBinary and DriverImage are as in a [docker.Config].
+	ToolImage, ToolBinary, DriverImage string
 	// Image is the image of the nodes, or the path of their program.
 	Image string
 	// UpgradeImage is like Image, for the build to which nodes can be upgraded; empty for none.
@@ -77,13 +82,26 @@ func (r *Ready) Close() {
 	}
 }
 
+// Connect returns the runtime, which may be used until disconnect is called. m may be nil.
+func (r *Ready) Connect(
+	ctx context.Context, m *Machine, log *slog.Logger,
+) (_ cluster.Runtime, disconnect func(), err error) {
+	switch r.Runtime {
+	case attachspec.Runtime:
+		return attach.Runtime{}, func() {}, nil
+	case "local":
+		return local.New(LocalConfig(log)), func() {}, nil
+	}
+	return r.connectDocker(ctx, m, log)
+}
+
 // Open prepares the runtime and the programs of a run.
 func Open(ctx context.Context, q Request) (*Ready, error) { return q.open(ctx, runtime.GOOS) }
 
 // open is [Open] on the operating system goos.
 func (q Request) open(ctx context.Context, goos string) (*Ready, error) {
 	if q.Runtime == attachspec.Runtime {
-		return &Ready{Runtime: attach.Runtime{}}, nil
+		return &Ready{Runtime: q.Runtime}, nil
 	}
 	if err := CheckOS(goos); err != nil {
 		return nil, err
@@ -191,7 +209,7 @@ func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 	if err != nil {
 		return nil, err
 	}
-	r = &Ready{Runtime: rt, Image: r.Image, UpgradeImage: r.UpgradeImage, Builds: r.Builds,
+	r = &Ready{Runtime: q.Runtime, Image: r.Image, UpgradeImage: r.UpgradeImage, Builds: r.Builds,
 		Engine: "Linux namespaces", Capabilities: q.probe(ctx, rt)}
 	if err := q.prepareKinds(ctx, localBuilder{}, r); err != nil {
 		return nil, err

@@ -113,7 +113,7 @@ func probeSystem(
 	opts := doctor.Options{Config: userCfg,
 		Watch: func(limit time.Duration) (run.Watch, func()) {
 			display := newRunDisplay(cmd.ErrOrStderr(), false, limit)
-			return display.watch(slog.LevelWarn), display.stop
+			return display.watch(), display.stop
 		}}
 	if !cmd.Flags().Changed("boot-limit") {
 		opts.StallTimeout = idleBootTimeout

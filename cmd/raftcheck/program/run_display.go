@@ -3,7 +3,6 @@ package program
 import (
 	"fmt"
 	"io"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -32,7 +31,7 @@ type runDisplay struct {
 	workStarted bool                     // clients have started
 	faultBegan  map[string]time.Duration // by the name of each active fault
 
-	activity      string // see [run.Watch]
+	activity      string // see [run.Event]
 	activityBegan time.Time
 	idleTimer     *time.Timer // fires after a while without output; nil unless a run is watched
 }
@@ -42,16 +41,28 @@ func newRunDisplay(out io.Writer, quiet bool, limit time.Duration) *runDisplay {
 		faultBegan: map[string]time.Duration{}, isTerminal: terminal.Is(out)}
 }
 
-// watch returns the callbacks for a run, and shows its log messages at level or above.
-func (d *runDisplay) watch(level slog.Level) run.Watch {
+// watch starts the display, and returns the receiver of the events of its run.
+func (d *runDisplay) watch() run.Watch {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.quiet {
 		d.idleTimer = time.AfterFunc(maxIdleTime, d.printActivity)
 	}
-	return run.Watch{
-		OnPhase: func(text string) { d.say("%s", text) }, Progress: d.progress, OnAnomaly: d.anomaly,
-		OnActivity: d.setActivity, Log: d, Level: level,
+	return d.show
+}
+
+func (d *runDisplay) show(e run.Event) {
+	switch {
+	case e.Message != "" || e.Notice != "":
+		d.say("%s%s", e.Message, e.Notice)
+	case e.Log != "":
+		fmt.Fprint(d, e.Log)
+	case e.Activity != "":
+		d.setActivity(e.Activity)
+	case e.Progress != nil:
+		d.progress(*e.Progress)
+	case e.Anomaly != nil:
+		d.anomaly(e.Anomaly)
 	}
 }
 

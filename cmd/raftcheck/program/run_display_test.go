@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/run"
 )
 
 // progressOf reports the progress of a run of 30 s that lasts 6 s longer, ten times a second.
@@ -41,7 +42,7 @@ func TestASilentPhaseSaysWhatItWaitsFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		l := newRunDisplay(&out, false, time.Second)
-		l.watch(0).OnActivity("waiting for n1 to serve")
+		l.watch()(run.Event{Activity: "waiting for n1 to serve"})
 		time.Sleep(40 * time.Second)
 		l.stop()
 		time.Sleep(time.Minute)

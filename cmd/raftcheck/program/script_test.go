@@ -18,7 +18,7 @@ import (
 func TestMain(m *testing.M) {
 	// The test binary is raftcheck, its node or a container's launcher, depending on its name.
 	testscript.Main(m, map[string]func(){"raftcheck": mainOfTests, provision.NodeName: mainOfTests,
-		"gate": mainOfTests})
+		"gate": mainOfTests, "recorder": mainOfRecorder})
 }
 
 // TestScripts runs the real command as a person would, in testdata/script.

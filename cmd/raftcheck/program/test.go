@@ -106,7 +106,6 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	q.MayMaintain = true // the user has named the faults or the plan
 	q.Digests = o.digests
 	q.FailFast = o.failFast
-	q.Commands, q.Responses = cmd.InOrStdin(), cmd.ErrOrStderr()
 	return q, nil
 }
 
@@ -175,14 +174,17 @@ func runTest(
 ) testRun {
 	q.Known = issues
 	display := newRunDisplay(cmd.ErrOrStderr(), opts.quiet, q.Config.TimeLimit)
-	level := slog.LevelWarn
+	q.Watch, q.LogLevel = display.watch(), slog.LevelWarn
 	if opts.quiet {
-		level = slog.LevelError
+		q.LogLevel = slog.LevelError
 	} else if opts.verbose {
-		level = slog.LevelDebug
+		q.LogLevel = slog.LevelDebug
 	}
-	q.Watch = display.watch(level)
-	res := run.Do(cmd.Context(), q)
+	do := run.Do
+	if q.HasExternalFaults() {
+		do = run.Attendant{Commands: cmd.InOrStdin(), Responses: cmd.ErrOrStderr()}.Do
+	}
+	res := do(cmd.Context(), q)
 	display.stop()
 	r := testRun{Result: res, workload: q.Workload.Name()}
 	r.code, r.err = exit.CodeOf(reportTest(cmd, res, q.Config, opts, issues))

@@ -57,6 +57,20 @@ func (p *Proofs) AddLag(lag time.Duration) {
 	p.lag = max(p.lag, lag)
 }
 
+// All returns a copy of the findings, and the longest lag.
+func (p *Proofs) All() (all []Proof, lag time.Duration) {
+	if p == nil {
+		return nil, 0
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, found := range p.all {
+		found.Fields, found.Writes = slices.Clone(found.Fields), slices.Clone(found.Writes)
+		all = append(all, found)
+	}
+	return all, p.lag
+}
+
 // HasFailed reports whether a read has had a finding that no known issue accepts.
 func (p *Proofs) HasFailed(read string) bool {
 	if p == nil {
