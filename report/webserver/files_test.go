@@ -21,7 +21,7 @@ func TestTheListTellsPanicsApart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := rep.Evidence().Problems; len(got) != 2 {
+	if got := rep.Evidence.Problems; len(got) != 2 {
 		t.Errorf("got the problems %+v, want one for each panic", got)
 	}
 }
