@@ -133,7 +133,7 @@ func (r *run) awaitQuiescence(
 			activity = timing.Waiting(r.times().CatchUpWait(), strings.Join(behind, ", ")+" to catch up")
 		}
 		r.Stopwatch.Doing(activity + topology.InGroup(group))
-		err = in.recordObservations()
+		err = errors.Join(in.recordObservations(), in.endIfFailed())
 		timedOut := quietRounds == 0 && r.now() > end
 		return err != nil || quietRounds == 2 || timedOut
 	})

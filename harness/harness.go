@@ -107,6 +107,8 @@ type Test struct {
 	Requests func(Live) Requests
 	// OnlyWork marks a quick run that is never valid. It ends with the work, or at a crash.
 	OnlyWork bool
+	// Skips has the phases to leave out. Spec says whether there are crash states.
+	Skips timing.Skips
 	// Converged is set if reads may be stale. It reports whether the latest round of final reads,
 	// which has been flushed to the recorder, found every acknowledged write.
 	Converged func(ctx context.Context) bool
@@ -115,8 +117,9 @@ type Test struct {
 	LostKeys func(ctx context.Context) []string
 	// CertainFailure returns the name of a failure that should end the work early, or "". The
 	// goroutine that writes the history polls it until it returns a name. The history has the result
-	// of every nemesis step that began before completeUntil. CertainFailure may be nil.
-	CertainFailure func(completeUntil time.Time) string
+	// of every nemesis step that began before completeUntil. hasCrashed says that a node is down after
+	// a crash. CertainFailure may be nil.
+	CertainFailure func(completeUntil time.Time, hasCrashed bool) string
 	// Degradations returns the kinds of degraded service that the flushed history already proves, so
 	// that the run does not wait to observe them again after the final heal. It may be nil.
 	Degradations func(ctx context.Context) []class.Class

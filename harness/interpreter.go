@@ -41,8 +41,8 @@ type interpreter struct {
 	activity  func() string // says what the run is doing; nil if that does not change
 	workEnds  time.Duration // when the time limit is reached; 0 outside of the work
 
-	certainFailure func(completeUntil time.Time) string // may be nil
-	endsEarly      bool                                 // a failure has ended the work
+	failureWatch failureWatch
+	endsEarly    bool // a failure has ended the work
 
 	workers      []*worker
 	free         workerQueue
@@ -150,7 +150,7 @@ func newInterpreter(
 	in.writePauses = writePauses{length: t.Lull, hasRequired: t.HasRequired}
 	in.system = capability.Of(t.Spec.System)
 	in.kinds = in.system.Kinds.Strings()
-	in.certainFailure = t.CertainFailure
+	in.failureWatch.poll = t.CertainFailure
 	in.setNodes(nodes)
 	numRoaming, numPinned := 0, 0
 	for i := range numWorkers {
@@ -326,7 +326,7 @@ func (in *interpreter) tick() error {
 	now := in.now()
 	in.assessService(now)
 	in.restarts.update(now, in.isFaultFree())
-	if err := in.endWorkIfFailed(); err != nil {
+	if err := in.endIfFailed(); err != nil {
 		return err
 	}
 	if in.nemesis != nil && now-in.lastMemberCheck >= 50*time.Millisecond {

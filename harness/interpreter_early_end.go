@@ -6,12 +6,21 @@ import (
 	"github.com/raftcheck/raftcheck/harness/timeline"
 )
 
-// endWorkIfFailed ends the work phase early if [Test.CertainFailure] reports a failure, and records
-// the early end. The final heal and all later phases still run, since checkers need their evidence
-// to classify the failure.
-func (in *interpreter) endWorkIfFailed() error {
-	hasWorkLeft := in.workEnds > 0 && (!in.faultsOver || in.now() < in.workEnds)
-	if in.certainFailure == nil || !hasWorkLeft || in.endsEarly {
+// failureWatch ends a run early once a failure is certain.
+type failureWatch struct {
+	// poll is [Test.CertainFailure], or nil once it has reported a failure.
+	poll func(completeUntil time.Time, hasCrashed bool) string
+	// endPhases is set if the run skips all phases after the failure, except for the final heal.
+	// Otherwise only the work ends, since checkers need the later phases to classify the failure.
+	endPhases func()
+}
+
+// endIfFailed ends the run early if [Test.CertainFailure] reports a failure, and records that.
+func (in *interpreter) endIfFailed() error {
+	w := &in.failureWatch
+	stops := w.endPhases != nil
+	hasWorkLeft := in.workEnds > 0 && (!in.faultsOver || in.now() < in.workEnds) && !in.endsEarly
+	if w.poll == nil || !hasWorkLeft && !stops {
 		return nil
 	}
 	// The history lacks the results of running nemesis steps, which may yet explain a failure. So it
@@ -20,10 +29,15 @@ func (in *interpreter) endWorkIfFailed() error {
 	if len(in.stepsBegan) > 0 {
 		completeUntil = in.stepsBegan[0]
 	}
-	name := in.certainFailure(completeUntil)
+	name := w.poll(completeUntil, len(in.crashedMembers()) > 0)
 	if name == "" {
 		return nil
 	}
-	in.endsEarly = true
-	return in.observe(timeline.EndedEarly, "", map[string]string{"failure": name})
+	w.poll, in.endsEarly = nil, true
+	value := map[string]any{"failure": name}
+	if stops {
+		value["stopped"] = true
+		w.endPhases()
+	}
+	return in.observe(timeline.EndedEarly, "", value)
 }

@@ -174,7 +174,7 @@ func (r *run) drive(ctx context.Context) error {
 	err = errors.Join(r.phasesUntilDeadline(ctx, in, w), in.stopWatching(w))
 	r.Stopwatch.Begin("idle")
 	stopMeter()
-	if err == nil && ctx.Err() == nil && !r.OnlyWork {
+	if err == nil && ctx.Err() == nil && !r.OnlyWork && !r.Skips.Idle {
 		meter.watchIdle(ctx)
 	}
 	return r.finish(ctx, in, err)
@@ -203,6 +203,9 @@ func (r *run) phasesUntilDeadline(ctx context.Context, in *interpreter, w *watch
 	deadline := cmp.Or(r.times().Deadline, history.Never)
 	phaseCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	if r.Skips.AfterFailure {
+		in.failureWatch.endPhases = cancel
+	}
 	timer := time.AfterFunc(deadline, cancel)
 	err := r.runPhases(phaseCtx, in, w)
 	if timer.Stop() {

@@ -43,7 +43,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 		Operations: generator.Unless(
 			func() bool { return r.FailFast && r.liveCheck.violation != nil }, rateLimitedOps),
 		Unpaced: supportedOps, MustWrite: r.MustServe,
-		Final: ops.Final, OnlyWork: r.IsTrial,
+		Final: ops.Final, OnlyWork: r.IsTrial, Skips: r.Skips,
 		Timing: func() timing.Timing { return r.timing }, Stopwatch: r.stopwatch,
 		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
 		Readers:   r.readers(),

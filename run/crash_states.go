@@ -32,7 +32,7 @@ func (s *Spec) checkCrashStates() error {
 
 // crashStateOptions returns the options with which agents capture crash states, or nil.
 func (r *activeRun) crashStateOptions() *crashstate.Options {
-	if !TestsCrashStates(r.Config) {
+	if !TestsCrashStates(r.Config) || r.Skips.CrashStates {
 		return nil
 	}
 	includePowerLoss := r.Config.CrashStates == "all"

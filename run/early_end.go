@@ -108,8 +108,12 @@ func (r *activeRun) watchForFailure(ctx context.Context, test *harness.Test) (st
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	w := &failureWatch{snapshot: r.snapshot}
-	test.CertainFailure = func(recordedUntil time.Time) string {
+	checkNow := sync.OnceFunc(func() { w.nextCheck = time.Now() })
+	test.CertainFailure = func(recordedUntil time.Time, hasCrashed bool) string {
 		r.ending.EndedBy = w.poll(ctx, recordedUntil)
+		if hasCrashed && r.Skips.AfterFailure { // it is probably the crash that the run waits for
+			checkNow()
+		}
 		if !r.ending.EndedBy.IsZero() {
 			r.watch.send(Event{Failing: r.ending.EndedBy, Dir: r.Dir})
 		}

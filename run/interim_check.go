@@ -59,7 +59,8 @@ func (r *activeRun) findingsThatEndRun(
 	}
 	// Traces never end a run, but they may show that the failure is a symptom of a known issue. Add
 	// their results, so that the issue is recognized.
-	v.Results = append(v.Results, applyInterimCheckers(ctx, in, checkers, readsTraces).Results...)
+	traces := applyInterimCheckers(ctx, in, checkers, check.ReadsTraces)
+	v.Results = append(v.Results, traces.Results...)
 	soFar := Evaluate(h, *v, in.Dir, r.Known)
 	for _, p := range soFar.Problems {
 		mayBeKnown := r.Known != nil && r.Known.MayExplain(&soFar, &p)
@@ -101,10 +102,5 @@ func canTriggerEarlyEnd(checker string) bool {
 	case check.NodeHealth{}.Name(), check.Availability{}.Name(), check.Recovery{}.Name():
 		return true
 	}
-	return check.KindOf(checker) == check.Safety && !readsTraces(checker)
-}
-
-func readsTraces(checker string) bool {
-	return checker == check.ReexecutionName ||
-		slices.ContainsFunc(check.Traces(), func(c check.Checker) bool { return c.Name() == checker })
+	return check.KindOf(checker) == check.Safety && !check.ReadsTraces(checker)
 }

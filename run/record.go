@@ -148,6 +148,7 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 func (r *activeRun) saveConfigAndPlan() (history.Header, error) {
 	h, err := r.header()
 	h.Planted, h.MustServe = PlantedNotice(r.Config.Control), r.MustServe
+	h.CrashStates = h.CrashStates && !r.Skips.CrashStates
 	return h, errors.Join(err, r.saveNotice(h.Planted), r.dir.WriteJSON(store.ConfigFile, r.Config),
 		r.dir.WriteJSON(store.ScheduleFile, r.Schedule))
 }

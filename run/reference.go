@@ -34,6 +34,8 @@ func (r *activeRun) whyNoReference() api.Reason {
 		return severalClients
 	case !r.ending.EndedBy.IsZero():
 		return endedEarly
+	case r.Skips.Reference:
+		return NeedsNoReference
 	}
 	return r.NoReference
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
+	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/run/provision"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
@@ -45,6 +46,8 @@ type Options struct {
 	// EndsEarlyFor selects the failures for which the rest of the plan is skipped, unless they are
 	// known issues. If it is nil, the run does not end early.
 	EndsEarlyFor *failure.Selection
+	// Skips has the phases that the run leaves out; see [Request.Follow].
+	Skips timing.Skips
 	// InSearch marks one of the many short runs of a search for bugs. Such a run waits for delayed
 	// faults only as long as faults keep taking effect, and uses more clients for the final reads.
 	InSearch bool
@@ -69,4 +72,11 @@ type Options struct {
 	CountSyncs bool
 	// LogLevel is the lowest level of the messages in [Event.Log].
 	LogLevel slog.Level
+}
+
+// Follow limits the run to the phases that it needs in order to show a failure or to rule it out.
+func (q *Request) Follow(t failure.Target) {
+	if q.Skips = t.Skips(q.Plan().IsStory()); q.Skips.AfterFailure {
+		q.EndsEarlyFor = &failure.Selection{Only: t.Name}
+	}
 }

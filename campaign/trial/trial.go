@@ -141,6 +141,7 @@ func (t *Trial) nextJob() *campaign.Job {
 	t.runsBegun++
 	t.runsInProgress++
 	q.MustServe = q.Config.Control == "" // a control's outage is injected, not the store's fault
+	q.Follow(t.Target)
 	onEnd := func(res run.Result) { t.recordRun(q, res) }
 	return &campaign.Job{Request: q, Ended: onEnd, Interrupted: onEnd}
 }

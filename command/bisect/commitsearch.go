@@ -256,6 +256,7 @@ func (s *commitSearch) next(ctx context.Context) (index int, q run.Request, err 
 		plan.Config = cfg
 		q, err = s.env.Request(plan.ToRun())
 		q.MustServe = true
+		q.Follow(s.Target)
 		return index, q, err
 	}
 }

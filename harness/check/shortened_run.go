@@ -15,7 +15,17 @@ import (
 
 // Two events can shorten a run, and a run may have both. It ends early if it has shown a certain
 // failure: it skips its remaining faults, but still heals and makes the final reads. It runs out of
-// budget if the time of its command is over: it then stops wherever it is.
+// budget if the time of its command is over: it then stops wherever it is. So does a replay that
+// ends early at the crash that it follows.
+
+// endedEarlyReason says why a run that has ended early leaves a promise undecided.
+const endedEarlyReason = "the run ended early because it had shown a failure"
+
+// stoppedAtFailure reports whether the run ended early, and skipped its final phases too.
+func (in *Input) stoppedAtFailure() bool {
+	return in.History != nil && slices.ContainsFunc(timeline.Observed(in.History, timeline.EndedEarly),
+		func(o timeline.Observation) bool { return o.Stopped })
+}
 
 // ranOutOfBudget reports whether the run was stopped because its time budget ran out.
 func (in *Input) ranOutOfBudget() bool {
@@ -27,7 +37,7 @@ func (in *Input) ranOutOfBudget() bool {
 // a complete run.
 func (in *Input) whyShortened() (reason string, found findings) {
 	for _, o := range timeline.Observed(in.History, timeline.EndedEarly) {
-		reason = "the run ended early because it had shown a failure"
+		reason = endedEarlyReason
 		found.add("", class.HistoryCutShort,
 			"The run ended early because it had shown a failure (%s), so its remaining steps were "+
 				"skipped.\n"+
@@ -50,15 +60,19 @@ func (in *Input) reportsEarlyEnd(c Checker) bool {
 		len(timeline.Observed(in.History, timeline.EndedEarly)) > 0
 }
 
-// checkPossiblyShortened runs c on a run that its budget may have stopped.
+// checkPossiblyShortened runs c on a run that its budget or a failure may have stopped.
 func checkPossiblyShortened(ctx context.Context, in *Input, c Checker) Result {
 	res := runChecker(ctx, in, c)
 	if !in.ranOutOfBudget() {
+		// The history has all faults of such a run, so even a crash that only a log shows is proved.
+		if _, isHealth := c.(NodeHealth); in.stoppedAtFailure() && (!isHealth || res.Validity == Valid) {
+			res.discardIfInconclusive(in, endedEarlyReason, cause.BlockedByFailure)
+		}
 		return res
 	}
 	_, isRecovery := c.(Recovery)
 	mayHaveOutage := isRecovery && res.Validity != Valid
-	res.discardIfInconclusive(in)
+	res.discardIfInconclusive(in, outOfBudgetCode, "")
 	if mayHaveOutage && res.Validity == Unknown {
 		// A run may end its work early because of an outage, and run out of budget soon after the
 		// final heal. Recovery measures a lasting outage from that heal, and so cannot prove it.
@@ -83,12 +97,12 @@ func checkUntilEarlyEnd(ctx context.Context, in *Input, c Checker) Result {
 	return runChecker(ctx, &Input{History: h, Promises: in.Promises, Dir: in.Dir}, c)
 }
 
-// discardIfInconclusive adjusts the result of a run that ran out of budget. In such a run the store
+// discardIfInconclusive adjusts the result of a run that stopped for a reason. In such a run the store
 // had no time to recover and pending operations were cancelled, so liveness and conduct results
 // become Unknown. It keeps safety results, crashes that the history records, and a failure that had
 // already ended the run early. It does not keep a crash that appears only in a log: that crash may
 // have happened after recording stopped, so a fault that explains it would be missing.
-func (r *Result) discardIfInconclusive(in *Input) {
+func (r *Result) discardIfInconclusive(in *Input, reason, blockedBy string) {
 	kind := KindOf(r.Checker)
 	needsFullRun := kind == Liveness || kind == Conduct
 	isInHistory := func(f Finding) bool { return len(f.Ops) > 0 }
@@ -98,7 +112,7 @@ func (r *Result) discardIfInconclusive(in *Input) {
 	}
 	r.Findings = in.provedBeforeEarlyEnd(r)
 	if len(r.Findings) == 0 {
-		*r = Result{Checker: r.Checker, Property: r.Property, Reason: outOfBudgetCode}
+		*r = Result{Checker: r.Checker, Property: r.Property, Reason: reason, BlockedBy: blockedBy}
 	}
 }
 

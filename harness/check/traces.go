@@ -3,6 +3,7 @@ package check
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/finding/reason"
@@ -41,6 +42,12 @@ func Reexecution(effects Effects) Checker {
 		func(in *Input, traces *trace.Set) (trace.Result, error) {
 			return traces.Replay(in.History, trace.Effects(effects))
 		}}
+}
+
+// ReadsTraces reports whether the named checker reads the traces of the nodes.
+func ReadsTraces(checker string) bool {
+	return checker == ReexecutionName ||
+		slices.ContainsFunc(Traces(), func(c Checker) bool { return c.Name() == checker })
 }
 
 // traceChecker is a [Checker] that checks the traces of the nodes.

@@ -110,8 +110,9 @@ type Observation struct {
 	childcrash.Watch // of [childcrash.Observation]
 	outside.Attempts // of [outside.Observation]
 
-	// Of [EndedEarly].
+	// Of [EndedEarly]. Stopped says that the run also skipped the phases after the final heal.
 	Failure string `json:"failure"`
+	Stopped bool   `json:"stopped"`
 	// Of [history.HelperLost].
 	Helper string `json:"helper"`
 	// Of [history.LastWords].

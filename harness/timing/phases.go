@@ -37,6 +37,17 @@ const CrashStatesPhase = "crash states"
 // ReferencePhase is the name of the phase in which a calm cluster gets the requests of the run.
 const ReferencePhase = "reference"
 
+// Skips says which phases a run leaves out, because the failure that it follows does not need them.
+// The zero value is a whole run.
+type Skips struct {
+	// Idle is the watch of the nodes' resource usage after the last operation.
+	Idle        bool `json:"idle,omitempty"`
+	CrashStates bool `json:"crash_states,omitempty"`
+	Reference   bool `json:"reference,omitempty"`
+	// AfterFailure stands for all that is left once the failure is certain, except for the final heal.
+	AfterFailure bool `json:"after_failure,omitempty"`
+}
+
 // Stopwatch measures consecutive phases. The zero value is ready for use by one goroutine, and a
 // nil Stopwatch ignores all calls except [Stopwatch.Phases].
 type Stopwatch struct {

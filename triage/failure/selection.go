@@ -17,6 +17,6 @@ type Selection struct {
 
 // Has reports whether s selects a problem.
 func (s *Selection) Has(p *Problem) bool {
-	return (s.Only.IsZero() || s.Only == p.Failure()) && (s.Checker == "" || s.Checker == p.Checker) &&
+	return (s.Only.IsZero() || p.reproduces(s.Only)) && (s.Checker == "" || s.Checker == p.Checker) &&
 		!slices.Contains(s.Except, p.Failure())
 }
