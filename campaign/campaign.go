@@ -108,6 +108,22 @@ type Job struct {
 	// Interrupted receives the result instead of Ended if ctx ended before the run, or if the run was
 	// cut and proved no violation: such a run says nothing about its plan. It may be nil.
 	Interrupted func(run.Result)
+	// HandlesErrors keeps the run from counting for [Campaign.MaxErrors].
+	HandlesErrors bool
+}
+
+// Then makes the job also pass its result to after, however the run has ended. It returns j.
+func (j *Job) Then(after func(run.Result)) *Job {
+	for _, receiver := range []*func(run.Result){&j.Ended, &j.Interrupted} {
+		before := *receiver
+		*receiver = func(res run.Result) {
+			if before != nil {
+				before(res)
+			}
+			after(res)
+		}
+	}
+	return j
 }
 
 // finishedJob is a job with its result.
@@ -180,7 +196,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		finished.res.PrintUnhealed(finished.job.Request.Watch)
 		if IsFatal(finished.res.Failure) {
 			err = cmp.Or(err, finished.res.Failure)
-		} else if finished.res.Outcome() != failure.Failed {
+		} else if finished.res.Outcome() != failure.Failed || finished.job.HandlesErrors {
 			errorsInARow = 0
 		} else if errorsInARow++; errorsInARow == c.MaxErrors {
 			err = errors.Join(err,
@@ -224,8 +240,9 @@ func (j *Job) deliver(res run.Result) {
 
 func (c *Campaign) recordDuration(finished finishedJob) {
 	res := finished.res
-	// A failed run may have waited for a timeout, so its overhead would distort the estimate.
-	if res.Failure == nil && !res.Cut && res.EndedBy.IsZero() {
+	// A failed run may have waited for a timeout, so its overhead would distort the estimate. A
+	// trial skips most of the overhead.
+	if res.Failure == nil && !res.Cut && res.EndedBy.IsZero() && !finished.job.Request.IsTrial {
 		overhead := res.Took - finished.job.Request.Config.TimeLimit
 		i, _ := slices.BinarySearch(c.overheads, overhead)
 		c.overheads = slices.Insert(c.overheads, i, overhead)

@@ -33,41 +33,21 @@ func newSlots(atOnce int, measure func(runs int) int) *slots {
 // Share is a claim to a part of the time of some slots.
 type Share struct {
 	*slots
-	part float64
-	// used adds up the seconds of its runs until the time usedUntil, each divided by the part at that
-	// time. ownRuns are in progress.
-	used      float64
-	usedUntil time.Time
-	ownRuns   int
+	usage
 }
 
 type shareKey struct{}
 
-// Split returns two equal shares of up to atOnce runs, for campaigns that run side by side. A share
-// makes up for the time in which it had no work.
-func Split(atOnce int) (a, b *Share) {
+// Split returns two shares of up to atOnce runs, for campaigns that run side by side. b gets part
+// times as much time as a. A share makes up for the time in which it had no work.
+func Split(atOnce int, part float64) (a, b *Share) {
 	s := newSlots(atOnce, nil)
-	return &Share{slots: s, part: 1}, &Share{slots: s, part: 1}
+	return &Share{s, usage{part: 1}}, &Share{s, usage{part: part}}
 }
 
 // Context returns a context whose campaigns use the share.
 func (s *Share) Context(ctx context.Context) context.Context {
 	return context.WithValue(ctx, shareKey{}, s)
-}
-
-// SetPart gives the share, from now on, part times as much time as a share with the part 1.
-func (s *Share) SetPart(part float64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.load(time.Now())
-	s.part = part
-}
-
-// load returns the time that the share has used, relative to its part.
-func (s *Share) load(now time.Time) float64 {
-	s.used += float64(s.ownRuns) * now.Sub(s.usedUntil).Seconds() / s.part
-	s.usedUntil = now
-	return s.used
 }
 
 // slotUser is a campaign in progress.
@@ -81,7 +61,7 @@ type slotUser struct {
 func (c *Campaign) join(ctx context.Context) *slotUser {
 	sh, ok := ctx.Value(shareKey{}).(*Share)
 	if !ok {
-		sh = &Share{slots: newSlots(c.AtOnce, c.measure), part: 1}
+		sh = &Share{newSlots(c.AtOnce, c.measure), usage{part: 1}}
 	}
 	u := &slotUser{Share: sh, wake: make(chan struct{}, 1)}
 	u.mu.Lock()
@@ -137,8 +117,8 @@ func (u *slotUser) release(hadProcesses bool) {
 }
 
 func (u *slotUser) count(runs int, hasProcesses bool) {
-	u.load(time.Now())
-	u.running, u.ownRuns = u.running+runs, u.ownRuns+runs
+	u.addRuns(runs)
+	u.running += runs
 	if hasProcesses {
 		u.processRuns += runs
 	}

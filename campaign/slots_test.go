@@ -16,9 +16,8 @@ import (
 // splitWithoutLoad is [Split] on a machine whose load limits nothing.
 func splitWithoutLoad(t *testing.T, atOnce int, part float64) (first, second context.Context) {
 	t.Helper()
-	a, b := Split(atOnce)
+	a, b := Split(atOnce, part/(1-part))
 	a.measure, a.capacity = always, always(0)
-	b.SetPart(part / (1 - part))
 	return a.Context(t.Context()), b.Context(t.Context())
 }
 

@@ -224,11 +224,11 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 		Progress: h.env.Stderr}
 	search.Ended = func(r explore.Run) {
 		if r.New {
-			recordFind(r.FoundFailure.Problem.Failure())
+			recordFind(search.Failures[0])
 		}
 		_ = runsdir.Remove(r.Dir) // what stays is removed with the scratch directory
 	}
-	return search.Run(ctx)
+	return search.Campaign.Run(ctx, search.Next)
 }
 
 // printTotals prints how many searches found their bug within 1, 5 and 15 minutes, up to the first

@@ -45,13 +45,15 @@ func searchCrashes(t *testing.T, issues knownissue.Issues) (runs []Run, printed 
 		cfg.Seed = uint64(n)
 		return run.Plan{Config: cfg}
 	}
-	s.Ended = func(r Run) {
-		if runs = append(runs, r); len(runs) == 3 {
-			s.stop()
+	s.Ended = func(r Run) { runs = append(runs, r) }
+	next := func() (*campaign.Job, error) {
+		if len(runs) == 3 {
+			return nil, nil
 		}
+		return s.Next()
 	}
 	synctest.Test(t, func(t *testing.T) {
-		if err := s.Run(t.Context()); err != nil {
+		if err := s.Campaign.Run(t.Context(), next); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -85,7 +87,7 @@ func TestAKnownIssueEndsNoRun(t *testing.T) {
 
 func TestAFailureEndsOnlyOneRunInVain(t *testing.T) {
 	s := Search{Ended: func(Run) {}}
-	s.recordRun(FoundFailure{}, Run{Result: run.Result{EndedBy: cause.ParseID("stale read"),
+	s.recordRun(Run{Result: run.Result{EndedBy: cause.ParseID("stale read"),
 		Report: &runreport.Report{}}})
 	p := invalidRun("linearizability", "stale read").Checked.Problems[0]
 	if s.endsEarlyFor(1).Has(&p) {

@@ -25,7 +25,7 @@ func TestEachVariantOfAFailureKeepsARun(t *testing.T) {
 			v := check.Verdict{Results: []check.Result{broken("c", class)}}
 			v.Results[0].Findings[0].Text = fmt.Sprintf(format, why, len(kept))
 			v.Upgrade() // derives the fields from the text
-			s.recordRun(FoundFailure{}, Run{Result: resultOf(check.Invalid, v.Results...)})
+			s.recordRun(Run{Result: resultOf(check.Invalid, v.Results...)})
 		}
 		for _, why := range []string{"torn", "torn", "torn", "torn", "empty", "empty"} {
 			fail(why)

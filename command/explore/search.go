@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"strconv"
@@ -18,7 +17,6 @@ import (
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/settings"
 	"github.com/raftcheck/raftcheck/triage/failure"
-	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -26,7 +24,7 @@ import (
 // store that elects slowly, takes longer.
 const TimeLimit = 5 * time.Second
 
-// Search makes runs until its time is up, and repeats each run that fails in a new way.
+// Search chooses random runs until its time is up, and counts what they show.
 type Search struct {
 	Space Space
 	// Generate returns the settings of the nth run and its plan. If Generate is nil, they are
@@ -34,37 +32,29 @@ type Search struct {
 	Generate func(n int) run.Plan
 	// Scenarios gives a share of the runs that are generated from Space a plan of scenarios.
 	Scenarios Scenarios
-	// Campaign makes the runs, and has the time limit of the whole search.
+	// Campaign makes the runs of [Search.Next], and has the time limit of the whole search.
 	Campaign campaign.Campaign
 	// Request returns the run for some settings and a plan or nil; the same arguments give the same
 	// run. After an error the search tries other settings, since random settings may conflict with the
 	// fixed settings, or need more time.
 	Request run.Requester
-	// Known are the failures that are neither listed in Failures nor repeated.
+	// Known are the failures that are not listed in Failures.
 	Known knownissue.Issues
 	// System names the system in the rows of the runs. Their links start from the directory OutDir.
 	System, OutDir string
-	// Replays is how often the first run of each failure is repeated.
-	Replays int
-	// FailFast starts no new run after a failure. Without Replays it also interrupts the current
-	// runs.
-	FailFast bool
-	// ReservedTime is the time that is left unused at the end. Ended and Poll may change it.
+	// ReservedTime is the time that is left unused at the end.
 	ReservedTime time.Duration
 	// Frequent has the needs of the failures that hide others. Most runs avoid one need of each.
-	// Ended and Poll may change it.
 	Frequent []Needs
 	// Ended is called with each run after it was counted.
 	Ended func(Run)
-	// Poll is called whenever a run could begin. It may be nil.
-	Poll func()
 	// Interrupted is called with each unfinished run that does not count; it may be nil.
 	Interrupted func(run.Result)
 
 	// Generated counts the generated settings.
 	Generated int
-	// Failures lists the failures in the order in which they were found.
-	Failures []*FoundFailure
+	// Failures names the failures in the order in which they were found.
+	Failures []cause.ID
 	// Outcomes counts the generated runs by outcome.
 	Outcomes map[failure.Outcome]int
 	// Effects records which kinds of fault take effect.
@@ -80,32 +70,11 @@ type Search struct {
 	costs      costTracker
 	references referenceBudget
 	earlyEnds
-	randomRuns   int             // how many settings of random runs were generated
-	replayQueue  []*FoundFailure // a queue with an entry for each pending replay
-	seenFailures []cause.ID      // the failures of all runs, known issues too
-	failedBoots  int             // how many clusters in a row did not start
-	slowestBoot  time.Duration   // of the clusters that have started
-	stop         func()          // interrupts all runs
+	randomRuns   int           // how many settings of random runs were generated
+	seenFailures []cause.ID    // the failures of all runs, known issues too
+	failedBoots  int           // how many clusters in a row did not start
+	slowestBoot  time.Duration // of the clusters that have started
 }
-
-// FoundFailure is a failure that the search has found.
-type FoundFailure struct {
-	// Problem is how the failure first showed.
-	Problem failure.Problem
-	// FirstRun is the first run that showed the failure. A search with replays replaces it by a purer
-	// run, which shows the failure with fewer other failures; see [failure.ComparePurity]. Number is
-	// the position of the run among the generated runs, and Plan repeats it.
-	FirstRun run.Result
-	Number   int
-	run.Plan
-	// Replays has the replays of FirstRun.
-	Replays ledger.Series
-	// Reuse has separate rates for the replays in reused containers and in new containers.
-	Reuse ledger.ReuseCheck
-}
-
-// Name returns the name of the failure. It does not depend on the checker that found it.
-func (f *FoundFailure) Name() cause.ID { return f.Problem.Failure() }
 
 // Run is a run that has ended.
 type Run struct {
@@ -117,11 +86,8 @@ type Run struct {
 	Evidence failure.Run
 	// Keep reports that the run is worth keeping, see [exampleRuns.IsExample].
 	Keep bool
-	// FoundFailure is the failure that the run showed, or nil. New reports that the run was the first
-	// to show the failure. Replay reports that the run repeated FoundFailure.FirstRun, whatever the
-	// run showed.
-	FoundFailure *FoundFailure
-	New, Replay  bool
+	// New reports that the run has added a failure to [Search.Failures].
+	New bool
 	// Avoided names the writes and faults that the run went without; see [Search.Frequent].
 	Avoided []string
 	// RefusedSettings names the random options or the random size with which the cluster did not
@@ -142,30 +108,10 @@ func (s *Search) Save() error {
 	return errors.Join(s.Scenarios.Save(store, system), s.CrashStates.save(store, system))
 }
 
-// Run searches. It returns an error if the settings are invalid, or if the campaign gives up.
-// Another call continues the search.
-func (s *Search) Run(ctx context.Context) error {
-	ctx, s.stop = context.WithCancel(ctx)
-	defer s.stop()
-	return s.Campaign.Run(ctx, s.Next)
-}
-
-// Next returns the next run: a repetition of a failed run, or else a new run. It is for
-// callers that run the campaign themselves, to make other runs in between.
+// Next returns the next run, or nil if the search is over. It returns an error if the settings are
+// invalid.
 func (s *Search) Next() (*campaign.Job, error) {
-	if s.Poll != nil {
-		s.Poll()
-	}
-	if len(s.replayQueue) > 0 && s.Campaign.Fits(s.replayQueue[0].Config.TimeLimit) {
-		f := s.replayQueue[0]
-		s.replayQueue = s.replayQueue[1:]
-		q, err := s.Request(f.Plan)
-		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
-		q.EndsEarlyFor = &failure.Selection{Only: f.Name()}
-		return s.job(q, func(res run.Result) { s.recordReplay(f, res) }), err
-	}
-	failedFast := s.FailFast && len(s.Failures) > 0
-	if failedFast || !s.hasTime() || s.failedBoots >= maxFailedBoots {
+	if !s.hasTime() || s.failedBoots >= maxFailedBoots {
 		return nil, nil
 	}
 	s.Space.avoided = s.chooseAvoided()
@@ -180,17 +126,14 @@ func (s *Search) Next() (*campaign.Job, error) {
 	q.NoReference = s.references.whyNone(q.Plan().Steps())
 	recordScenarios := s.Scenarios.trackRun(scenarios, q.Config.TimeLimit)
 	recordCost := s.costs.trackRun(s.affordableSpace().featuresOf(q.Plan()))
-	// f is used only if the run shows a new failure.
-	f := FoundFailure{Number: s.Generated, Plan: q.Plan()}
 	return s.job(q, func(res run.Result) {
 		recordScenarios(res)
 		s.references.add(res.Phases)
 		recordCost(s.cost(res.Phases...))
 		s.CrashStates.add(res, s.cost)
-		f.Config = res.WithFailedCrashPoints(q.Config)
-		r := Run{Result: res, Plan: f.Plan, Avoided: avoided}
-		r.FaultPolicy = q.FaultPolicy
-		s.recordRun(f, r)
+		r := Run{Result: res, Plan: q.Plan(), Avoided: avoided}
+		r.Config = res.WithFailedCrashPoints(q.Config)
+		s.recordRun(r)
 	}), err
 }
 
@@ -329,11 +272,10 @@ func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused stri
 	return ""
 }
 
-// recordRun records the result of a generated run. If the run shows a new failure, f is added to
-// s.Failures.
-func (s *Search) recordRun(f FoundFailure, r Run) {
+// recordRun records the result of a generated run.
+func (s *Search) recordRun(r Run) {
 	res := r.Result
-	if r.RefusedSettings = s.learnFromStart(f.Config, res); r.RefusedSettings != "" {
+	if r.RefusedSettings = s.learnFromStart(r.Config, res); r.RefusedSettings != "" {
 		r.Evidence = res.Evidence()
 		s.Ended(r)
 		return
@@ -344,45 +286,20 @@ func (s *Search) recordRun(f FoundFailure, r Run) {
 	if s.Outcomes == nil {
 		s.Outcomes = map[failure.Outcome]int{}
 	}
-	r.Row = night.Run{Search: true, System: s.System, Workload: f.Config.Workload,
-		Seed: f.Config.Seed, Avoided: r.Avoided}
+	r.Row = night.Run{Search: true, System: s.System, Workload: r.Config.Workload,
+		Seed: r.Config.Seed, Avoided: r.Avoided}
 	r.Evidence = resultfiles.FillRow(&r.Row, res, s.OutDir, s.Known)
 	s.Outcomes[r.Row.Outcome]++
 	s.recordEarlyEnd(&r)
 	r.Keep = s.IsExample(&r.Row, r.Evidence)
 	s.countFaults(res.Report)
-	if root, ok := s.causeOf(&r.Row); ok {
-		f.Problem, f.FirstRun = root, res
-		f.Replays.Target = failure.TargetOf(r.Evidence, root.Failure())
-		s.recordFailure(&f, &r)
+	for _, p := range r.Row.Causes() {
+		if p.Outcome == failure.Invalid && p.Known == "" && !slices.Contains(s.Failures, p.Failure()) {
+			s.Failures, r.New, r.Keep = append(s.Failures, p.Failure()), true, true
+			break // each failure gets a run of its own
+		}
 	}
 	s.Ended(r)
-}
-
-// recordFailure adds the failure f that r has shown, and queues its replays. If the failure was
-// found before, f replaces it only if r is a purer run to replay.
-func (s *Search) recordFailure(f *FoundFailure, r *Run) {
-	switch old := s.lookUpFailure(f.Problem); {
-	case old == nil:
-		r.New = true
-		s.Failures = append(s.Failures, f)
-		if s.FailFast && s.Replays == 0 && s.stop != nil { // Adopt may be called before Run
-			s.stop()
-		}
-	case s.Replays > 0 && !r.Cut && f.isPurerThan(old):
-		s.Failures[slices.Index(s.Failures, old)] = f
-		s.replayQueue = slices.DeleteFunc(s.replayQueue, func(o *FoundFailure) bool { return o == old })
-	default:
-		r.FoundFailure = old
-		return
-	}
-	r.FoundFailure, r.Keep = f, true
-	s.replayQueue = append(s.replayQueue, slices.Repeat([]*FoundFailure{f}, s.Replays)...)
-}
-
-func (f *FoundFailure) isPurerThan(old *FoundFailure) bool {
-	return failure.ComparePurity(f.Name(), f.FirstRun.Evidence().Problems,
-		old.FirstRun.Evidence().Problems) < 0
 }
 
 // Adopt counts a run that was made for another purpose as a generated run, if it is the first to
@@ -391,41 +308,9 @@ func (s *Search) Adopt(r Run) bool {
 	isFirst := s.showsUnseenFailure(r.Result) &&
 		!new(r.Result.Evidence()).IsUnfinishedLoss(s.seenFailures)
 	if isFirst {
-		s.recordRun(FoundFailure{Number: s.Generated, Plan: r.Plan}, r)
+		s.recordRun(r)
 	}
 	return isFirst
-}
-
-func (s *Search) recordReplay(f *FoundFailure, res run.Result) {
-	evidence := res.Evidence()
-	f.Reuse.Add(evidence, f.Replays.Add(evidence).Result)
-	if s.Adopt(Run{Result: res, Plan: f.Plan}) {
-		return
-	}
-	s.Ended(Run{Result: res, Plan: f.Plan, FoundFailure: f, Replay: true})
-}
-
-// lookUpFailure returns the failure that the search has found for a problem, or nil.
-func (s *Search) lookUpFailure(p failure.Problem) *FoundFailure {
-	for _, f := range s.Failures {
-		if f.Name() == p.Failure() {
-			return f
-		}
-	}
-	return nil
-}
-
-// causeOf returns the problem of a run that shows a new failure, or else the problem that is
-// nearest to the cause; ok is false if the run shows no failure but known issues.
-func (s *Search) causeOf(row *night.Run) (cause failure.Problem, ok bool) {
-	causes := slices.DeleteFunc(row.Causes(), func(p failure.Problem) bool {
-		return p.Outcome != failure.Invalid || p.Known != ""
-	})
-	if len(causes) == 0 {
-		return cause, false
-	}
-	isNew := func(p failure.Problem) bool { return s.lookUpFailure(p) == nil }
-	return causes[max(slices.IndexFunc(causes, isNew), 0)], true
 }
 
 func (s *Search) countFaults(rep *runreport.Report) {

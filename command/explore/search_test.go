@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,7 +15,6 @@ import (
 	"github.com/raftcheck/raftcheck/report/runreport"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/runtest"
-	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -37,33 +35,20 @@ func invalidRun(checker, class string, more ...check.Result) run.Result {
 }
 
 func TestFailuresAreGroupedByCause(t *testing.T) {
-	var fresh []string
-	s := Search{Replays: 2, Outcomes: map[failure.Outcome]int{},
-		Ended: func(r Run) {
-			if r.New {
-				fresh = append(fresh, r.FoundFailure.Name().String())
-			}
-		}}
+	var isNew []bool
+	s := Search{Ended: func(r Run) { isNew = append(isNew, r.New) }}
 	for _, res := range []run.Result{invalidRun("linearizability", "stale read"),
 		invalidRun("set", "lost element"),
 		invalidRun("linearizability", "non-monotonic read"),
 		resultOf(check.Valid)} {
-		s.recordRun(FoundFailure{}, Run{Result: res})
+		s.recordRun(Run{Result: res})
 	}
-	if diff := cmp.Diff([]string{"stale read", "lost update"}, fresh); diff != "" {
+	want := []cause.ID{{Kind: "stale read"}, {Kind: "lost update"}}
+	if diff := cmp.Diff(want, s.Failures); diff != "" {
 		t.Error(diff)
 	}
-	if len(s.replayQueue) != 4 || s.Outcomes[failure.Invalid] != 3 {
-		t.Errorf("%d replays queued, outcomes %v", len(s.replayQueue), s.Outcomes)
-	}
-	for _, res := range []run.Result{invalidRun("linearizability", "version went back"),
-		invalidRun("linearizability", "phantom value")} {
-		s.recordReplay(s.Failures[0], res)
-	}
-	if runs := s.Failures[0].Replays; runs.Rate() != (confidence.Rate{Failed: 1, Runs: 2}) ||
-		!slices.Equal(runs.Target.Others, []cause.ID{{Kind: "phantom value"}}) {
-		t.Errorf("got the rate %v beside %q, want 1 of 2: a failure that may hide it lowers its rate",
-			runs.Rate(), runs.Target.Others)
+	if !cmp.Equal(isNew, []bool{true, true, false, false}) || s.Outcomes[failure.Invalid] != 3 {
+		t.Errorf("the new runs are %v, and the outcomes %v", isNew, s.Outcomes)
 	}
 }
 
@@ -73,61 +58,14 @@ func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 	crash := invalidRun("node-health", "node panicked")
 	both := invalidRun("node-health", "node panicked", broken("linearizability", "stale read"))
 	for _, res := range []run.Result{crash, both, crash} {
-		s.recordRun(FoundFailure{}, Run{Result: res})
+		s.recordRun(Run{Result: res})
 	}
 	var names []string
 	for _, f := range s.Failures {
-		names = append(names, f.Name().String())
+		names = append(names, f.String())
 	}
 	if diff := cmp.Diff([]string{"node crashed", "stale read"}, names); diff != "" {
 		t.Error(diff)
-	}
-}
-
-func TestFailFastGeneratesNothingAfterAFailure(t *testing.T) {
-	s := Search{Space: testSpace(), Replays: 1, FailFast: true, Outcomes: map[failure.Outcome]int{},
-		Ended: func(Run) {},
-		Request: func(in run.Plan) (run.Request, error) {
-			return run.Request{Spec: run.Spec{Config: in.Config}}, nil
-		}}
-	next := func() bool {
-		t.Helper()
-		job, err := s.Next()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return job != nil
-	}
-	if !next() {
-		t.Error("nothing was generated before there was a find")
-	}
-	s.recordRun(FoundFailure{}, Run{Result: invalidRun("linearizability", "stale read")})
-	if !next() {
-		t.Error("the failure was not repeated")
-	}
-	if next() {
-		t.Error("a run was generated after the find")
-	}
-}
-
-func TestFailFastWithoutReplaysInterruptsTheOtherRuns(t *testing.T) {
-	for _, c := range []struct {
-		why     string
-		replays int
-		found   run.Result
-		want    bool
-	}{
-		{"a find", 0, invalidRun("linearizability", "stale read"), true},
-		{"a failure that is to be repeated", 1, invalidRun("linearizability", "stale read"), false},
-		{"a valid run", 0, resultOf(check.Valid), false},
-	} {
-		stopped := false
-		s := Search{Replays: c.replays, FailFast: true, Outcomes: map[failure.Outcome]int{},
-			Ended: func(Run) {}, stop: func() { stopped = true }}
-		s.recordRun(FoundFailure{}, Run{Result: c.found})
-		if stopped != c.want {
-			t.Errorf("%s: stopped: got %v", c.why, stopped)
-		}
 	}
 }
 
@@ -148,8 +86,7 @@ func TestSettingsThatPreventBootAreDropped(t *testing.T) {
 		{3, fast, exited, "the options args=--fast"},
 	} {
 		cfg := config.Config{Nodes: c.nodes, SystemOptions: c.options}
-		s.recordRun(FoundFailure{Plan: run.Plan{Config: cfg}},
-			Run{Result: run.Result{Boot: c.boot}})
+		s.recordRun(Run{Plan: run.Plan{Config: cfg}, Result: run.Result{Boot: c.boot}})
 		if refused != c.want {
 			t.Errorf("run %d: refused %q, want %q", i, refused, c.want)
 		}
@@ -171,7 +108,7 @@ func TestAFrequentFailureDoesNotHideARareSymptom(t *testing.T) {
 	frequent := invalidRun("leaders", "two leaders")
 	both := invalidRun("leaders", "two leaders", broken("set", "lost element"))
 	for _, res := range []run.Result{frequent, frequent, frequent, frequent, both} {
-		s.recordRun(FoundFailure{}, Run{Result: res})
+		s.recordRun(Run{Result: res})
 	}
 	if len(s.Failures) != 1 {
 		t.Fatalf("got %d failures, want two leaders to explain the loss", len(s.Failures))
@@ -194,66 +131,41 @@ func TestRunsStartUntilTheDeadlineUnlessTimeIsReserved(t *testing.T) {
 	})
 }
 
-func TestFirstReplayOfAFailureGetsNewContainers(t *testing.T) {
-	s := Search{Space: testSpace(), Replays: 2, Ended: func(Run) {},
-		Request: func(run.Plan) (run.Request, error) {
-			return run.Request{}, nil
-		}}
-	failed := invalidRun("linearizability", "stale read")
-	failed.Checked.ReusedContainers = true
-	s.recordRun(FoundFailure{}, Run{Result: failed})
-	passed := resultOf(check.Valid, check.Result{Checker: "linearizability", Validity: check.Valid})
-	for i, res := range []run.Result{passed, failed} {
-		job, err := s.Next()
-		if err != nil || job.Request.NewContainers != (i == 0) {
-			t.Fatalf("replay %d: got new containers %v, %v", i+1, job.Request.NewContainers, err)
-		}
-		job.Ended(res)
-	}
-	if reuse := s.Failures[0].Reuse; reuse.New.Runs != 1 || reuse.Reused.Failed != 1 {
-		t.Errorf("got %+v, want a pass in new containers and a failure in reused containers", reuse)
-	}
-}
-
 func TestAFailureThatWasSeenIsKept(t *testing.T) {
 	var kept []string
 	s := Search{Ended: func(r Run) {
-		if r.Keep && !r.Replay {
-			kept = append(kept, r.FoundFailure.Name().String())
+		if r.Keep {
+			kept = append(kept, r.Row.Causes()[0].Failure().String())
 		}
 	}}
 	interrupted := invalidRun("linearizability", "stale read")
 	interrupted.Interrupted = true
-	job := s.job(run.Request{}, func(res run.Result) { s.recordRun(FoundFailure{}, Run{Result: res}) })
+	job := s.job(run.Request{}, func(res run.Result) { s.recordRun(Run{Result: res}) })
 	job.Interrupted(run.Result{Interrupted: true})
 	job.Interrupted(interrupted)
 	if diff := cmp.Diff(map[failure.Outcome]int{failure.Invalid: 1}, s.Outcomes); diff != "" {
 		t.Fatal(diff)
 	}
 	for range 2 {
-		s.recordReplay(s.Failures[0], invalidRun("node-health", "node panicked"))
+		s.Adopt(Run{Result: invalidRun("node-health", "node panicked")})
 	}
 	if diff := cmp.Diff([]string{"stale read", "node crashed"}, kept); diff != "" {
 		t.Error(diff)
 	}
 }
 
-func TestThePurestRunIsKeptAndReplayed(t *testing.T) {
-	for replays, wantNumber := range []int{0, maxExamples} {
-		var last Run
-		s := Search{Replays: replays, Ended: func(r Run) { last = r }}
-		for n := range maxExamples + 1 {
-			res := invalidRun("linearizability", "stale read")
-			if n < maxExamples {
-				res = invalidRun("linearizability", "stale read", broken("versions", "phantom value"))
-			}
-			s.recordRun(FoundFailure{Number: n}, Run{Result: res})
+func TestAPurerRunIsKept(t *testing.T) {
+	var last Run
+	s := Search{Ended: func(r Run) { last = r }}
+	for n := range maxExamples + 1 {
+		res := invalidRun("linearizability", "stale read")
+		if n < maxExamples {
+			res = invalidRun("linearizability", "stale read", broken("versions", "phantom value"))
 		}
-		if !last.Keep || s.Failures[0].Number != wantNumber ||
-			len(s.replayQueue) != replays*len(s.Failures) {
-			t.Errorf("with %d replays: kept is %v, and run %d has %d replays", replays, last.Keep,
-				s.Failures[0].Number, len(s.replayQueue))
-		}
+		s.recordRun(Run{Result: res})
+	}
+	if !last.Keep {
+		t.Error("the only run without the other failure is not kept")
 	}
 }
 

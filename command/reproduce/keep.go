@@ -10,218 +10,156 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/campaign"
-	"github.com/raftcheck/raftcheck/campaign/focus"
+	"github.com/raftcheck/raftcheck/campaign/followup"
 	"github.com/raftcheck/raftcheck/campaign/replays"
 	"github.com/raftcheck/raftcheck/command/explore"
+	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
-	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/run/story"
 	"github.com/raftcheck/raftcheck/triage/confidence"
-	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // KeepOptions are the options of [Keep].
 type KeepOptions struct {
 	campaign.Options
-	Path string // the file to write
-	// Replayed has the replays that the plan of the run has had already. Reuse counts them separately
-	// for reused and for new containers.
-	Replayed ledger.Series
-	Reuse    ledger.ReuseCheck
+	// Until, Campaign, Replays and Draft are as in [followup.Options]. The saved plan gets at least
+	// [followup.FewReplays].
+	Until    time.Time
+	Campaign *campaign.Campaign
+	Replays  int
+	Draft    json.RawMessage
 	// OtherRuns are the directories of further runs that showed the failure.
 	OtherRuns []string
-	// Draft is [Kept.Draft] of an earlier call for this failure.
-	Draft json.RawMessage
 	// OneIn says that one in this many runs of the search showed the failure. If no replay fails, the
 	// estimated failure rate of the plan is no higher than that.
 	OneIn int
-	// Until is the deadline. If it has passed or is zero, no run is made.
-	Until time.Time
-	// Yield reports whether other work should have its turn. Keep then tries no further plans, and
-	// only replays the best so far. It may be nil.
-	Yield func() bool
-	// Made receives each run whose directory is left, and must remove or keep that directory. It may
-	// be nil only if no run is made.
-	Made func(explore.Run)
 }
 
-// Kept describes the regression file that [Keep] wrote.
+// Keeper is a follow-up that ends with a regression file. The caller makes its runs, and then calls
+// [Keeper.Write].
+type Keeper struct {
+	*followup.FollowUp
+	replay       *replay
+	runDir       string
+	corePlanPath string
+	oneIn        int
+}
+
+// Kept describes the regression file that a [Keeper] wrote.
 type Kept struct {
+	followup.Result
 	Path string
-	// Replayed counts the new runs of the written plan; there may be none. Rate is the rate in the
-	// file. It equals Replayed, or is an estimate if no new run failed.
-	Replayed, Rate confidence.Rate
-	// Reuse counts the runs of the saved plan and of the written plan separately for reused and for
-	// new containers.
-	Reuse ledger.ReuseCheck
+	// Rate is the rate in the file. It is an estimate if no replay has failed.
+	Rate confidence.Rate
 	// Shrunk reports that a smaller or focused plan has replaced the plan of the saved run.
 	Shrunk bool
-	// Unfinished reports that more time might give a better plan.
-	Unfinished bool
-	// Draft is a smaller story that no replay has judged yet, or nil. Trials can fail by chance, so
-	// its passes would prove no fix, and the file has the plan of the saved run.
-	Draft json.RawMessage
 	// Story, StoryRun and Needs are set if the plan is a shrunk story, see
-	// [campaign.Plan.ReplaysStory]. StoryRun is the directory of a run in which it failed, if there
-	// was time for one. Needs has the writes that it needs, if they are certain.
+	// [campaign.Plan.ReplaysStory]. StoryRun is the directory of a run in which it failed. Needs has
+	// the writes that it needs, if they are certain.
 	Story, StoryRun string
 	Needs           cause.Writes
-	// Faults has the kinds of fault in a shrunk plan.
-	Faults []string
 }
 
-// Keep writes a regression file for a failure of a run that this command has made. It first replays
-// the plan of the run, and then looks for a smaller plan while there is time. It writes the file
-// even if ctx has ended or no run can be made. It prints only to env.Stderr.
-func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Kept, error) {
-	if dir := runWithShortestStory(ctx, env, runDir, opts); dir != runDir {
-		runDir, opts.Replayed, opts.Reuse = dir, ledger.Series{}, ledger.ReuseCheck{}
-	}
+// Keep begins to follow up a failure of a run that was made on this machine. It prints only to
+// env.Stderr.
+func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (*Keeper, error) {
+	runDir = runWithShortestStory(ctx, env, runDir, opts)
 	saved, err := store.Open(opts.Store, runDir)
 	if err != nil {
-		return Kept{}, err
+		return nil, err
 	}
 	defer saved.Close()
 	plan, err := campaign.OpenPlan(ctx, env, saved, opts.Options)
 	if err != nil {
-		return Kept{}, err
+		return nil, err
 	}
 	if err := campaign.RefuseControl(runDir, plan.Notice()); err != nil {
-		return Kept{}, err
+		return nil, err
 	}
 	env.Stdout = io.Discard
-	s := newPlanShrinker(&replay{Plan: plan, env: env, originalConfig: plan.Config}, opts.Until,
-		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
-	s.movable, s.reuse, s.made, s.yield = true, opts.Reuse, opts.Made, opts.Yield
-	s.draft = opts.Draft
-	original := s.savedMeasurement()
-	original.sample.AddAll(opts.Replayed)
-	original.Rate = original.sample.Rate()
-	m := original
-	if left := time.Until(opts.Until); left > plan.Config.TimeLimit {
-		work := fmt.Sprint("replaying and shrinking for up to ", left.Round(time.Second))
-		if s.mustYield() {
-			work = "replaying"
-		}
-		fmt.Fprintf(env.Stderr, "%s: %s\n", work, render.Printable(plan.DisplayName))
-		s.saveCore(ctx, saved)
-		m, err = s.measureAndShrink(ctx, &original, opts.OtherRuns)
-		if err != nil && ctx.Err() == nil {
-			terminal.PrintNotes(env.Stderr, []string{terminal.Sanitize(
-				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
-		}
+	k := &Keeper{replay: &replay{Plan: plan, env: env, originalConfig: plan.Config}, runDir: runDir,
+		corePlanPath: saved.Path(corePlanFile), oneIn: opts.OneIn}
+	if k.prepare(ctx, opts.Until) {
+		k.saveCore(ctx, saved, time.Until(opts.Until)/10)
+	} else {
+		opts.Until = time.Time{}
 	}
-	if original.Runs > 0 && !plan.OtherBuild {
+	k.FollowUp = followup.New(plan, followup.Options{Goal: followup.Keep, GivesUp: true,
+		Until: opts.Until, Campaign: opts.Campaign, Request: explore.Requests(env), Out: io.Discard,
+		Replays: max(opts.Replays, followup.FewReplays), Draft: opts.Draft,
+		OtherRuns: plansOf(ctx, env, opts.OtherRuns, opts.Options)})
+	return k, nil
+}
+
+// Write ends the follow-up, and writes the regression file, even if no run was made.
+func (k *Keeper) Write(path string) (Kept, error) {
+	r, res := k.replay, k.End()
+	best := res.Best
+	kept := Kept{Result: res, Path: path, Rate: best.Rate(), Shrunk: best != res.Saved}
+	if res.Err != nil {
+		k.noteError(res.Err)
+	}
+	if saved := res.Saved; saved.Replayed.Runs > 0 && !r.OtherBuild {
 		// A replay can measure the rate again.
-		_ = replays.Add(runDir, replays.Runs{Saved: plan.Evidence, Target: original.sample.Target,
-			Rate: original.Rate, Story: original.IsStory()})
+		_ = replays.Add(k.runDir, replays.Runs{Saved: r.Evidence, Target: saved.Target,
+			Rate: saved.Replayed, Story: saved.IsStory()})
 	}
-	if m.Runs > 0 {
-		if err := s.writePlan(m); err != nil {
-			return Kept{}, err
+	r.saveStoryRate(res)
+	if best.IsStory() && kept.Shrunk {
+		kept.Story, kept.StoryRun = story.Text(*best.Schedule), best.Dir
+		kept.Needs = cause.NewWrites(best.Needs...)
+	}
+	const maxOneIn = 100
+	inSearch := confidence.Rate{Failed: 1, Runs: min(k.oneIn, maxOneIn)}
+	if best.Replayed.Failed == 0 && inSearch.Share() < kept.Rate.Share() {
+		kept.Rate = inSearch
+	}
+	if best.Replayed.Failed > 0 {
+		if err := r.writePlan(res, k.corePlanPath); err != nil {
+			return kept, err
 		}
 	}
-	kept := Kept{Path: opts.Path, Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.asSaved,
-		Unfinished: s.isUnfinished(ctx, m), Draft: s.draft}
-	if kept.Shrunk {
-		kept.Faults = campaign.KindsOf(m.Steps())
-	}
-	if m.IsStory() && kept.Shrunk {
-		kept.Story, kept.StoryRun = story.Text(*m.Schedule), s.lastFailure
-		kept.Needs = cause.NewWrites(m.needs...)
-	}
-	if m.Failed == 0 { // estimate the rate, with the saved run as the only failure
-		m.Rate = confidence.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}
-		m.biased = true
-	}
-	kept.Rate = m.Rate
-	return kept, s.writeRegression(m)
+	return kept, r.writeRegression(res, regression.Test{Path: path, Rate: kept.Rate, Movable: true})
 }
 
-// isUnfinished reports whether more time might give a better plan than m.
-func (s *planShrinker) isUnfinished(ctx context.Context, m measurement) bool {
-	if m.asSaved {
-		return s.outOfTime || ctx.Err() != nil || !s.mayTry(m.Config.TimeLimit)
+// prepare finds the build of the saved run, and reports whether a run can be made before until.
+func (k *Keeper) prepare(ctx context.Context, until time.Time) bool {
+	if time.Until(until) <= k.replay.Config.TimeLimit {
+		return false
 	}
-	return s.outOfTime && m.IsStory() // another tournament would begin anew
+	ctx, cancel := campaign.WithBudget(ctx, until)
+	defer cancel()
+	err := k.replay.FindBuild(ctx, io.Discard)
+	if err != nil && ctx.Err() == nil {
+		k.noteError(err)
+	}
+	return err == nil
 }
 
-// savedMeasurement returns a measurement of the plan of the saved run, without runs.
-func (s *planShrinker) savedMeasurement() measurement {
-	saved := s.replay
-	m := measurement{Plan: focus.AsSaved(saved.Config, saved.Schedule.FaultSteps()), asSaved: true,
-		sample: ledger.Series{Target: s.target}}
-	m.sample.Target.RestrictFaults(campaign.KindsOf(m.Steps()))
-	if saved.ReplaysStory() && saved.Schedule.HasClientSteps() { // the saved run followed a story
-		m.Plan = saved.ToRun()
-	}
-	return m
+func (k *Keeper) noteError(err error) {
+	terminal.PrintNotes(k.replay.env.Stderr, []string{terminal.Sanitize(
+		fmt.Sprintf("the replays of %s ended early: %v", k.runDir, err))})
 }
 
 // saveCore writes the minimal counterexample of the history into the run, as [Shrink] does, if that
 // is quick. Many failures have no counterexample, and the regression file needs none.
-func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run) {
-	ctx, cancel := context.WithTimeout(ctx, s.budget/10)
+func (k *Keeper) saveCore(ctx context.Context, saved *store.Run, limit time.Duration) {
+	const maxWait = 10 * time.Second // the caller begins no run meanwhile
+	ctx, cancel := context.WithTimeout(ctx, min(limit, maxWait))
 	defer cancel()
+	r := k.replay
 	checked, err := run.Check(ctx, saved,
-		run.CheckOptions{Catalog: s.env.Catalog, Timeout: s.replay.Config.CheckLimit})
+		run.CheckOptions{Catalog: r.env.Catalog, Timeout: r.Config.CheckLimit})
 	if err != nil {
 		return
 	}
-	if core, row, err := Core(ctx, onlyFollowed(checked, s.replay.Followed)); err == nil {
+	if core, row, err := Core(ctx, onlyFollowed(checked, r.Followed)); err == nil {
 		_ = writeCore(io.Discard, checked, core, row, saved.Path(coreFile))
 	}
-}
-
-// firstReplays is the number of runs that the saved plan gets before any smaller plan.
-const firstReplays = 3
-
-// needsFirstReplay reports whether m needs another of its [firstReplays]. If other work waits, one
-// failed run is enough.
-func (s *planShrinker) needsFirstReplay(m *measurement, runsBegun int) bool {
-	return runsBegun < firstReplays && (!s.mustYield() || m.Failed == 0 && runsBegun == m.Runs)
-}
-
-// measureAndShrink returns the saved plan with its rate, or a smaller plan whose rate is not much
-// lower. It adds the runs of the saved plan to original. The result is usable even with an error.
-func (s *planShrinker) measureAndShrink(
-	ctx context.Context, original *measurement, otherRuns []string,
-) (measurement, error) {
-	budgetCtx, cancel := campaign.WithBudget(ctx, s.campaign.Until)
-	defer cancel()
-	if err := s.replay.FindBuild(budgetCtx, io.Discard); err != nil {
-		return *original, err
-	}
-	original.Plan = s.savedMeasurement().Plan // with the copy of the build
-	if shrunk := s.shrinkStory(ctx); shrunk.Failed > 0 {
-		return shrunk, s.err
-	}
-	s.addRuns(ctx, original, func(begun int) bool { return s.needsFirstReplay(original, begun) })
-	// The reserve must suffice for a run even if the last run of the tournament ends late.
-	limit := s.replay.Config.TimeLimit
-	s.reserve = max(s.reserve, 2*limit+campaign.AfterFaults)
-	canShrink := !original.IsStory() && len(original.Steps()) > 0
-	if canShrink && s.mayTry(limit+s.reserve) {
-		t := s.newTournament()
-		t.maxFruitlessRuns = maxFruitlessRuns
-		for _, plan := range plansOf(budgetCtx, s.env, otherRuns, s.opts.Options) {
-			t.addFailedRun(focus.SuspectsOf(plan))
-		}
-		if winner := s.runTournament(ctx, t); winner != nil {
-			reduced := s.measure(ctx, s.newMeasurement(s.shrinkWinner(ctx, winner)))
-			if reduced.Share() >= original.Share()/2 {
-				return reduced, s.err
-			}
-		} else if original.Failed == 0 {
-			return *original, s.err // the search makes better use of the time
-		}
-	}
-	*original = s.measure(ctx, *original)
-	return *original, s.err
 }
 
 // runWithShortestStory returns the run of the failure that has the shortest story of a single

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/campaign"
-	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
@@ -33,11 +32,11 @@ func TestKeepWritesAFileWithinAnyDeadline(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				kept := keepStaleRead(t, c.bug, c.budget, nil)
-				want := kept.Replayed
+				want, replays := kept.Best.Replayed, kept.Best.Replayed.Runs
 				if !c.fail {
 					want = confidence.Rate{Failed: 1, Runs: want.Runs + 1}
 				}
-				if kept.Replayed.Runs > 0 != c.replays || kept.Rate != want || kept.Shrunk != c.shrunk {
+				if replays > 0 != c.replays || kept.Rate != want || kept.Shrunk != c.shrunk {
 					t.Errorf("got %+v", kept)
 				}
 			})
@@ -54,7 +53,7 @@ func TestAFailureThatNeedsManyTriesComesBack(t *testing.T) {
 			}
 			return r.Simulate(ctx, q)
 		})
-		if want := (confidence.Rate{Failed: 10, Runs: 10}); kept.Replayed != want || !kept.Shrunk {
+		if want := (confidence.Rate{Failed: 10, Runs: 10}); kept.Rate != want || !kept.Shrunk {
 			t.Errorf("got %+v, want a shrunk plan that always fails", kept)
 		}
 	})
@@ -77,16 +76,25 @@ func keepStaleRead(t *testing.T, bug string, budget time.Duration,
 ) Kept {
 	t.Helper()
 	env, cfg, dir := staleReadRun(t)
-	opts := KeepOptions{Options: campaign.Options{Store: cfg.Store, FakeBugs: bug, Jobs: 1,
-		Failure: cause.ParseID("stale read")}, Path: filepath.Join(t.TempDir(), "a.yaml"),
-		Until: time.Now().Add(budget)}
-	opts.Made = func(r explore.Run) { campaign.RemoveRun(r.Result) }
+	c, path := campaign.Campaign{Until: time.Now().Add(budget)}, filepath.Join(t.TempDir(), "a.yaml")
+	opts := KeepOptions{Options: campaign.Options{Store: cfg.Store, FakeBugs: bug,
+		Failure: cause.ParseID("stale read")}, Until: c.Until, Campaign: &c}
 	env.Simulate = simulate
-	kept, err := Keep(t.Context(), env, dir, opts)
+	k, err := Keep(t.Context(), env, dir, opts)
+	if err == nil {
+		err = c.Run(t.Context(), func() (*campaign.Job, error) { return k.Next(), nil })
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	kept, err := k.Write(path)
+	for _, r := range kept.Failed {
+		campaign.RemoveRun(r.Result)
+	}
 	if late := time.Since(opts.Until); err != nil || late > time.Second {
 		t.Fatalf("got the error %v, %v after the deadline", err, late)
 	}
-	file, err := regression.Read(opts.Path)
+	file, err := regression.Read(path)
 	if err == nil {
 		err = file.Prepare(env.Catalog, opts.Options)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/followup"
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
@@ -23,24 +24,23 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 	out, until := r.env.Stdout, time.Now().Add(budget)
 	fmt.Fprintf(out, "\nrepeating the faults that preceded the failure, for up to %v\n", budget)
 	terminal.ProgressOf(ctx).SetDeadline(until)
-	s := newPlanShrinker(r, until, ShrinkOptions{Options: r.Options})
-	s.reserve = 0 // no rate is measured
+	res := r.followUp(ctx, followup.Reproduce, until)
 	latest, result := r.lastDir, notFound
-	if winner := s.runTournament(ctx, s.newTournament()); winner != nil {
-		latest, result = winner.lastFailure, exit.With(exit.Invalid, nil)
+	if best := res.Best; res.IsReproduced() {
+		latest, result = best.Dir, exit.With(exit.Invalid, nil)
 		fmt.Fprintf(out, "\nthis plan reproduced the failure in %d of %s: %s\n"+
-			"to measure its rate and keep it as a test:\n  %s\n", winner.failures,
-			phrase.Count(winner.runsEnded, "run"), render.Printable(winner.Outline()),
+			"to measure its rate and keep it as a test:\n  %s\n", best.Rate().Failed,
+			phrase.Count(best.Rate().Runs, "run"), render.Printable(best.Outline()),
 			r.shrinkCommand(latest))
 	} else {
 		fmt.Fprintf(out, "\nthe failure did not come back in %s; use a larger --search-budget\n",
-			phrase.Count(s.runs, "further run"))
-		if s.lastOther != "" {
-			latest, result = s.lastOther, exit.With(exit.Invalid, nil)
+			phrase.Count(res.Runs, "further run"))
+		if res.LastOther != "" {
+			latest, result = res.LastOther, exit.With(exit.Invalid, nil)
 			fmt.Fprintf(out, "another failure occurred in %s\n", latest)
 		}
 	}
-	return cmp.Or(campaign.MarkLatest(r.Config.Store, latest), s.err, result)
+	return cmp.Or(campaign.MarkLatest(r.Config.Store, latest), res.Err, result)
 }
 
 // shrinkCommand returns the command that turns a run with the failure into a regression file.

@@ -16,10 +16,12 @@ type ExploreOptions struct {
 	Out, Known string
 	Budget     time.Duration
 	Jobs       int
-	// Scenarios, Replays and FailFast are as in [explore.Search].
+	// Scenarios is the share of the time for scenarios; see [explore.Scenarios].
 	Scenarios float64
-	Replays   int
-	FailFast  bool
+	// Replays is how often the plan of a new failure is replayed before it is shrunk.
+	Replays int
+	// FailFast ends the search at the first failure. Without Replays, that gets no follow-up.
+	FailFast bool
 }
 
 // exploreFile stands for the suite file in the reports of [Explore].
@@ -39,7 +41,7 @@ func Explore(ctx context.Context, env run.Env, space explore.Space, opts Explore
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	x.Scenarios.TimeShare, x.Replays = opts.Scenarios, opts.Replays
+	x.Scenarios.TimeShare, x.replays = opts.Scenarios, opts.Replays
 	x.noShrinking = opts.FailFast && opts.Replays == 0
 	if err := s.planRuns(ctx, exploreFile, nil, nil); err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/followup"
 	"github.com/raftcheck/raftcheck/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/command/reproduce"
@@ -42,38 +43,32 @@ func (x *search) newFailures(failures []night.Failure) (all []night.Failure) {
 }
 
 // improvePlan makes the result of a turn the plan of its failure, unless the saved plan is better.
-func (x *search) improvePlan(ctx context.Context, t *turn) {
-	s, f, kept, runs := x.night, &t.failure, t.kept, t.runs
+// It returns the runs of the turn that the night does not list.
+func (x *search) improvePlan(
+	ctx context.Context, f *night.Failure, kept reproduce.Kept,
+) []followup.Run {
+	s, runs, replayed := x.night, kept.Failed, kept.Best.Replayed
 	plan := s.planOf(*f)
-	isWorse := kept.Replayed.Failed == 0 || plan.Shrunk && !kept.Shrunk
-	switch {
-	case t.err != nil:
-		s.savePlan(ctx, plan, *f, kept, t.err)
-	case isWorse && f.HasWorkingPlan():
+	if isWorse := replayed.Failed == 0 || plan.Shrunk && !kept.Shrunk; isWorse && f.HasWorkingPlan() {
 		s.recordPlanFile(kept.Path)
 		s.removePlanFile(kept.Path)
 		kept.Unfinished = kept.Unfinished && (plan.Unfinished || kept.Draft != nil)
-	default:
+	} else {
 		plan = x.nameAfterWrites(f, kept, plan)
-		s.savePlan(ctx, plan, *f, kept, nil)
+		s.savePlan(ctx, plan, *f, kept)
 		if kept.StoryRun != "" {
 			f.Dir = kept.StoryRun
 			runs = x.addStoryRun(runs, f.Dir, *plan)
 		}
 	}
 	plan.Unfinished, plan.Draft = kept.Unfinished, kept.Draft
-	if kept.Replayed.Runs > 0 {
+	if replayed.Runs > 0 {
 		s.markMeasured(f)
 	}
-	setup := x.setup
-	x.setup = ledger.SearchSetup{}
-	x.adoptOrRemove(runs)
-	x.setup = setup
-	s.saveProgress()
+	return runs
 }
 
-// followUpOptions collects what the search knows about a failure. If the search has replayed a run
-// of the failure, that run becomes f.Dir.
+// followUpOptions collects what the night knows about a failure. It may choose another f.Dir.
 func (x *search) followUpOptions(f *night.Failure) reproduce.KeepOptions {
 	runs := x.night.runsWith(f)
 	// Any other run would probably shrink to a story that the night has already.
@@ -84,17 +79,8 @@ func (x *search) followUpOptions(f *night.Failure) reproduce.KeepOptions {
 			f.Dir = runs[0]
 		}
 	}
-	replayed := &explore.FoundFailure{}
-	for _, found := range x.Failures {
-		isOwn := found.Name() == f.Failure() && slices.Contains(runs, found.FirstRun.Dir)
-		if isOwn && found.Replays.Len() > 0 {
-			replayed = found
-			f.Dir = found.FirstRun.Dir
-		}
-	}
 	opts := x.night.keepOptions(*f)
-	opts.Jobs, opts.Draft = x.night.opts.SearchJobs, x.night.planOf(*f).Draft
-	opts.Replayed, opts.Reuse = replayed.Replays, replayed.Reuse
+	opts.Campaign, opts.Replays, opts.Draft = &x.Campaign, x.replays, x.night.planOf(*f).Draft
 	opts.OtherRuns = slices.DeleteFunc(runs, func(dir string) bool { return dir == f.Dir })
 	return opts
 }
@@ -122,11 +108,13 @@ func (s *suite) markMeasured(f *night.Failure) {
 }
 
 // adoptOrRemove keeps the runs of a follow-up that showed a further failure, and removes the rest.
-func (x *search) adoptOrRemove(runs []explore.Run) {
+func (x *search) adoptOrRemove(runs []followup.Run) {
+	defer func(setup ledger.SearchSetup) { x.setup = setup }(x.setup)
+	x.setup = ledger.SearchSetup{}
 	isUnseen := func(p failure.Problem) bool { return x.night.isUnseen(x.System, p) }
 	for _, r := range runs {
 		hasNewFailure := slices.ContainsFunc(failure.Causes(r.Result.Evidence().Problems), isUnseen)
-		if !hasNewFailure || !x.Adopt(r) {
+		if !hasNewFailure || !x.Adopt(explore.Run{Result: r.Result, Plan: r.Plan}) {
 			campaign.RemoveRun(r.Result)
 		}
 	}
@@ -152,9 +140,9 @@ func (x *search) nameAfterWrites(
 
 // addStoryRun makes the run in dir the example of its failure. That run followed the shrunk story,
 // so its report lists the steps that reproduce the failure. addStoryRun returns the other runs.
-func (x *search) addStoryRun(runs []explore.Run, dir string, plan night.SavedPlan) []explore.Run {
-	i := slices.IndexFunc(runs, func(r explore.Run) bool { return r.Dir == dir })
-	row := night.Run{System: x.System, Workload: runs[i].Config.Workload,
+func (x *search) addStoryRun(runs []followup.Run, dir string, plan night.SavedPlan) []followup.Run {
+	i := slices.IndexFunc(runs, func(r followup.Run) bool { return r.Dir == dir })
+	row := night.Run{System: x.System, Workload: runs[i].Plan.Config.Workload,
 		PlanOf: plan.Failure, Observed: failure.Shown}
 	resultfiles.FillRow(&row, runs[i].Result, x.night.opts.Out, x.night.known)
 	x.addRow(groupOfPlan(plan), row, true)

@@ -1,11 +1,14 @@
 package suite
 
 import (
+	"cmp"
+	"context"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
+	"github.com/raftcheck/raftcheck/run/runtest"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -80,4 +84,42 @@ func TestANightFollowsUpItsFailuresBesideTheSearch(t *testing.T) {
 	if err != nil || !strings.Contains(string(summary), "since frequent failures need them") {
 		t.Errorf("no run was steered, or the summary does not say so: %v\n%s", err, summary)
 	}
+}
+
+func TestFailFastInterruptsTheOtherRunsOfTheSearch(t *testing.T) {
+	t.Chdir(t.TempDir())
+	synctest.Test(t, func(t *testing.T) {
+		var runs atomic.Int32
+		env := run.Env{Simulate: func(ctx context.Context, q run.Request) run.Result {
+			if runs.Add(1) == 1 {
+				return runtest.Run{Findings: []string{"stale read"}}.Simulate(ctx, q)
+			}
+			<-ctx.Done()
+			return run.Result{Interrupted: true}
+		}}
+		began := time.Now()
+		shortNight(t.Context(), t, env, Options{FailFast: true, SearchJobs: 2, Budget: time.Hour})
+		if took := time.Since(began); took != runtest.RunDuration || runs.Load() != 2 {
+			t.Errorf("the night made %d runs in %v", runs.Load(), took)
+		}
+	})
+}
+
+// shortNight runs a night whose search soon finds a stale read, and returns its saved plans.
+func shortNight(ctx context.Context, t *testing.T, env run.Env, opts Options) []night.SavedPlan {
+	t.Helper()
+	const file = "runtime: fake\ncontrols: false\n" +
+		"search: {faults: [partition-leader], workload: register, rate: 100, time_limit: 6s, nodes: 3}\n"
+	if err := os.WriteFile("night.yaml", []byte(file), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	env.Stdout, env.Stderr = io.Discard, cmp.Or(env.Stderr, io.Discard)
+	opts.Store, opts.Out, opts.Seed, opts.Jobs, opts.Fake = "store", "out", 1, 1, "local-reads"
+	opts.BudgetExhausted, opts.Overrides = "unknown", pflag.NewFlagSet("", 0)
+	err := Run(ctx, env, "night.yaml", opts)
+	list, listErr := readOpenFailures(failuresFileOf("out", "night.yaml").path())
+	if listErr != nil || len(list.Open) == 0 {
+		t.Fatalf("the night has no open failure: %v, %v", err, listErr)
+	}
+	return list.Open
 }

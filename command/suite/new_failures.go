@@ -66,13 +66,32 @@ func (s *suite) openNewFailures() {
 		if s.summary.NeedsPlan(f) && s.tracksPlansOf(f.System) {
 			s.summary.Plans = append(s.summary.Plans,
 				night.SavedPlan{System: f.System, Failure: f.Title, Evidence: f.Link})
-			p := &s.summary.Plans[len(s.summary.Plans)-1]
-			ctx := context.Background()
-			kept, err := reproduce.Keep(ctx, s.env, f.Dir, s.keepOptions(f))
-			s.savePlan(ctx, p, f, kept, err)
+			s.saveWholePlan(&s.summary.Plans[len(s.summary.Plans)-1], f)
 		}
 	}
 	night.AssignRuns(&s.summary.Results) // again, with the new plans
+}
+
+// saveWholePlan makes the plan of a failure's run its plan p, without a replay.
+func (s *suite) saveWholePlan(p *night.SavedPlan, f night.Failure) {
+	ctx := context.Background()
+	var kept reproduce.Kept
+	k, err := reproduce.Keep(ctx, s.env, f.Dir, s.keepOptions(f))
+	if err == nil {
+		kept, err = k.Write(s.planPath(f))
+	}
+	if err != nil {
+		s.noteUnsavedPlan(ctx, f, err)
+		return
+	}
+	s.savePlan(ctx, p, f, kept)
+}
+
+// noteUnsavedPlan reports an error, after which a failure stays open with the plan that it had.
+func (s *suite) noteUnsavedPlan(ctx context.Context, f night.Failure, err error) {
+	if ctx.Err() == nil {
+		s.addNote("could not save the plan of %s: %v", f.DisplayName(), err)
+	}
 }
 
 // hasMade reports whether this process has made the run in dir.
@@ -94,22 +113,16 @@ func (s *suite) planOf(f night.Failure) *night.SavedPlan {
 func (s *suite) keepOptions(f night.Failure) reproduce.KeepOptions {
 	return reproduce.KeepOptions{
 		Options: campaign.Options{Store: s.opts.Store, FakeBugs: s.opts.Fake, Failure: f.Failure()},
-		Path:    s.planPath(f.System, f.Title, f.Dir), OneIn: f.Ran / max(f.Shown, 1)}
+		OneIn:   f.Ran / max(f.Shown, 1)}
 }
 
-// savePlan makes the result of [reproduce.Keep] the plan p of a failure. After an error the failure
-// stays open with the plan that it had, if any.
+// savePlan makes the result of a follow-up the plan p of a failure.
 func (s *suite) savePlan(
-	ctx context.Context, p *night.SavedPlan, f night.Failure, kept reproduce.Kept, err error,
+	ctx context.Context, p *night.SavedPlan, f night.Failure, kept reproduce.Kept,
 ) {
-	var text []byte
-	if err == nil {
-		text, err = os.ReadFile(kept.Path)
-	}
+	text, err := os.ReadFile(kept.Path)
 	if err != nil {
-		if ctx.Err() == nil {
-			s.addNote("could not save the plan of %s: %v", f.DisplayName(), err)
-		}
+		s.noteUnsavedPlan(ctx, f, err)
 		return
 	}
 	s.recordPlanFile(kept.Path)
@@ -119,8 +132,8 @@ func (s *suite) savePlan(
 	p.Text, p.File, p.Link = string(text), kept.Path, resultfiles.RelativeLink(s.opts.Out, kept.Path)
 	p.Shrunk, p.Story, p.Blocked = kept.Shrunk, kept.Story, ""
 	p.Writes, p.Faults = kept.Needs, nil
-	if !kept.Unfinished {
-		p.Faults = kept.Faults
+	if kept.Shrunk && !kept.Unfinished && kept.Best.Replayed.Failed > 0 {
+		p.Faults = campaign.KindsOf(kept.Best.Steps())
 	}
 	var inputs ledger.Inputs
 	i := slices.IndexFunc(s.summary.Runs, func(r night.Run) bool { return r.Dir == f.Dir })
@@ -129,7 +142,7 @@ func (s *suite) savePlan(
 		p.Group, inputs = cmp.Or(s.groupOf(r), p.Group), r.TestedInputs()
 	}
 	p.Record = p.WithNewPlan(kept.Rate, inputs)
-	p.ReplaysFailed, p.Replays = kept.Replayed.Failed, kept.Replayed.Runs
+	p.ReplaysFailed, p.Replays = kept.Best.Replayed.Failed, kept.Best.Replayed.Runs
 	p.Reuse = nil
 	if kept.Reuse.Warning() != "" {
 		p.Reuse = &kept.Reuse
@@ -171,11 +184,12 @@ func (x *search) entryFor(f night.Failure, fields []string) string {
 	return knownissue.Entry(name, f.Title, s.began, fields...)
 }
 
-// planPath returns the path for the regression file of a failure that the run in dir shows. The
-// name has a hash, so that a copy of the file never replaces the file of an earlier bug. The hash
-// is varied if a renamed failure has that name, or a replayed plan, which may be the better one.
-func (s *suite) planPath(system string, title cause.ID, dir string) string {
-	for key := system + title.String() + dir; ; key += "+" {
+// planPath returns the path for the regression file of a failure. The name has a hash of its run,
+// so that a copy of the file never replaces the file of an earlier bug. The hash is varied if
+// a renamed failure has that name, or a replayed plan, which may be the better one.
+func (s *suite) planPath(f night.Failure) string {
+	title := f.Title
+	for key := f.System + title.String() + f.Dir; ; key += "+" {
 		sum := sha256.Sum256([]byte(key))
 		path := s.freePlanPath(fmt.Sprintf("%s-%x.yaml", regression.NameFor(title.String()), sum[:3]), "")
 		isTaken := slices.ContainsFunc(s.summary.Plans, func(p night.SavedPlan) bool {

@@ -42,13 +42,14 @@ func TestAnEditedPlanIsNeitherReplacedNorRemoved(t *testing.T) {
 func TestARenamedFailureKeepsItsFile(t *testing.T) {
 	const plain = "responses differ: jobs"
 	s := &suite{opts: Options{Out: t.TempDir()}, summary: &suitereport.Suite{}}
-	file := s.planPath("store", cause.ParseID(plain), "run")
+	f := night.Failure{System: "store", Title: cause.ParseID(plain), Dir: "run"}
+	file := s.planPath(f)
 	s.summary.Plans = []night.SavedPlan{{System: "store", Failure: cause.ParseID(plain), File: file}}
-	if got := s.planPath("store", cause.ParseID(plain), "run"); got != file {
+	if got := s.planPath(f); got != file {
 		t.Errorf("a better plan of the same failure gets %s, want %s", got, file)
 	}
 	s.summary.Plans[0].Failure.Needs = "submit"
-	if got := s.planPath("store", cause.ParseID(plain), "run"); got == file {
+	if got := s.planPath(f); got == file {
 		t.Errorf("the next failure of the read would overwrite %s", file)
 	}
 }

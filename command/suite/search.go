@@ -47,6 +47,8 @@ type search struct {
 	followUps
 
 	began, lastSave time.Time
+	// interrupt ends [search.searchAndFollowUp]. It is nil before that.
+	interrupt func()
 	// refusedSettings has each [explore.Run.RefusedSettings] that was reported.
 	refusedSettings []string
 }
@@ -105,11 +107,11 @@ func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
 	group := system + " search"
 	x := &search{night: s, placeholder: &suiteRun{spec: spec, Run: night.Run{Search: true,
 		Name: strings.TrimSpace(group + " " + s.opts.Shard.String()), Group: group, System: system}}}
-	x.env, x.turnsOf, x.ended = s.env, map[cause.ID]turns{}, make(chan *turn, maxTurns)
+	x.env, x.turnsOf = s.env, map[cause.ID]turns{}
 	x.env.Proofs = &api.Proofs{}
 	x.Search = explore.Search{Space: space, System: system, OutDir: s.opts.Out, Known: s.known,
-		FailFast: s.opts.FailFast, Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
-		Request: explore.Requests(x.env), Ended: x.recordRun, Interrupted: x.discardRun}
+		Scenarios: explore.Scenarios{TimeShare: explore.ScenarioShare},
+		Request:   explore.Requests(x.env), Ended: x.recordRun, Interrupted: x.discardRun}
 	s.searches = append(s.searches, x)
 	s.allRuns = append(s.allRuns, x.placeholder)
 	return x, x.Load()
@@ -168,39 +170,30 @@ func (x *search) prepare(ctx context.Context, until time.Time) bool {
 // maxSearchErrors is the [campaign.Campaign.MaxErrors] of searches and replays.
 const maxSearchErrors = 10
 
-// run searches until a deadline, and follows up the new failures of the system under the context
-// beside; see [campaign.Split].
-func (x *search) run(ctx, beside context.Context, until time.Time) (err error) {
+// run searches until a deadline, and follows up the new failures of the system.
+func (x *search) run(ctx context.Context, until time.Time) (err error) {
 	s := x.night
 	defer x.updateEntries()
-	x.until = until
+	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, MaxErrors: maxSearchErrors,
+		Progress: s.env.Stderr}
+	x.mix = campaign.NewMix(usualPart)
 	if !x.prepare(ctx, until) {
-		x.finishFollowUps(beside)
+		x.finishFollowUps(ctx)
 		return nil
 	}
 	x.began, x.lastSave = time.Now(), time.Now()
 	x.Space.Base.Seed = x.seed()
 	x.Space.Budget = s.opts.Budget / time.Duration(len(s.searches))
 	x.Space.RememberStarted(s.summary.Started[x.System])
-	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, MaxErrors: maxSearchErrors,
-		Progress: s.env.Stderr}
 	fmt.Fprintf(s.env.Stderr, "%s: searching for %v, up to %s at once, seed %d\n",
 		render.Printable(x.System), time.Until(until).Round(time.Second),
 		phrase.Count(s.opts.SearchJobs, "cluster"), x.Space.Base.Seed)
 	for more := true; more; { // search again if time is left after shrinking and bisecting
-		x.hasNews = true
-		x.Poll = func() {
-			s.pollControls()
-			x.advanceFollowUps(beside)
-		}
-		x.setup = s.searchSetup(x.Space)
-		err = x.Run(ctx)
-		x.setup = ledger.SearchSetup{}
-		if campaign.DiskFull(err) {
-			x.abandonFollowUps(beside)
+		if err = x.searchAndFollowUp(ctx); campaign.DiskFull(err) {
+			x.endTurns(ctx)
 			break
 		}
-		more = x.finishFollowUps(beside) && err == nil && !s.failedFast()
+		more = x.finishFollowUps(ctx) && err == nil && !s.failedFast()
 	}
 	for _, text := range x.Effects.Missing() {
 		s.addNote("in the search of %s, %s", x.System, text)
@@ -221,12 +214,28 @@ func (x *search) run(ctx, beside context.Context, until time.Time) (err error) {
 	return errors.Join(err, x.Save())
 }
 
+// searchAndFollowUp makes the runs of the search, and between them those of the follow-ups.
+func (x *search) searchAndFollowUp(ctx context.Context) error {
+	runCtx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	x.interrupt, x.hasNews, x.setup = cancel, true, x.night.searchSetup(x.Space)
+	defer func() { x.setup = ledger.SearchSetup{} }()
+	return x.Campaign.Run(runCtx, func() (*campaign.Job, error) {
+		x.night.pollControls()
+		x.advanceFollowUps(ctx)
+		return x.mix.Next(x.Next, func() (*campaign.Job, error) { return x.nextOfTurns(ctx), nil })
+	})
+}
+
 // saveInterval is how often a search saves its progress.
 const saveInterval = 30 * time.Second
 
 func (x *search) recordRun(r explore.Run) {
 	x.addPhases(r.Result)
-	x.hasNews = x.hasNews || r.Keep || r.FoundFailure != nil
+	x.hasNews = x.hasNews || r.Keep || r.Row.Outcome == failure.Invalid
+	if r.New && x.night.opts.FailFast && x.interrupt != nil {
+		x.interrupt()
+	}
 	stderr := x.night.env.Stderr
 	if r.RefusedSettings != "" && !slices.Contains(x.refusedSettings, r.RefusedSettings) {
 		x.refusedSettings = append(x.refusedSettings, r.RefusedSettings)
@@ -234,7 +243,7 @@ func (x *search) recordRun(r explore.Run) {
 		x.night.addNote("a cluster of %s did not start with %s", x.System, r.RefusedSettings)
 	}
 	switch {
-	case r.RefusedSettings != "", r.Replay:
+	case r.RefusedSettings != "":
 		campaign.RemoveRun(r.Result)
 		return
 	case r.Failure != nil:

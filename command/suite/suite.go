@@ -46,8 +46,6 @@ type suite struct {
 	// controlSetups has the setups whose controls this shard runs.
 	controlSetups []controlSetup
 	controls      controlRuns
-	// beside is the share of the machine for controls and follow-ups while the searches run.
-	beside *campaign.Share
 	// file is the parsed suite file. It is nil for [Explore].
 	file *suiteFile
 
@@ -215,15 +213,12 @@ func (s *suite) runAll(ctx context.Context) (err error) {
 	if campaign.IsFatal(err) {
 		return err
 	}
-	searchShare, besideShare := campaign.Split(s.opts.SearchJobs)
-	s.beside = besideShare
-	s.beside.SetPart(usualPart)
-	searchCtx, beside := searchShare.Context(ctx), besideShare.Context(ctx)
-	s.beginControls(beside, s.deadline())
+	searchShare, controlsShare := campaign.Split(s.opts.SearchJobs, usualPart)
+	searchCtx := searchShare.Context(ctx)
+	s.beginControls(controlsShare.Context(ctx), s.deadline())
 	for i, x := range s.searches {
 		if !campaign.IsFatal(err) {
-			err = errors.Join(err,
-				x.run(searchCtx, beside, splitDeadline(s.deadline(), len(s.searches)-i)))
+			err = errors.Join(err, x.run(searchCtx, splitDeadline(s.deadline(), len(s.searches)-i)))
 		}
 	}
 	if campaign.IsFatal(err) || s.failedFast() {

@@ -2,13 +2,15 @@ package suite
 
 import (
 	"context"
+	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 
+	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/command/explore"
 	"github.com/raftcheck/raftcheck/command/reproduce"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -17,9 +19,9 @@ import (
 // turns. Meanwhile each other failure has a turn in which it is only replayed.
 
 const (
-	// Controls and turns get usualPart times as much of the machine as the search. They get
-	// urgentPart while a frequent failure awaits its first shrinking, since the search would mostly
-	// find it again.
+	// Turns get usualPart times as much of the machine as the search. They get urgentPart while a
+	// frequent failure awaits its first shrinking, since the search would mostly find it again.
+	// Controls get usualPart times as much as both.
 	usualPart, urgentPart = 0.5, 3
 	// A failure is first shrunk for the time firstTurn, and then for turnGrowth times as long.
 	firstTurn, turnGrowth = 3 * time.Minute, 3
@@ -32,11 +34,11 @@ const (
 
 // followUps is the state of the turns of a [search].
 type followUps struct {
-	until       time.Time // the end of the search
+	replays     int // see [ExploreOptions]
 	noShrinking bool
-	hasNews     bool // the failures may have changed
-	running     []*turn
-	ended       chan *turn // has room for maxTurns
+	mix         *campaign.Mix // of the search and the turns
+	hasNews     bool          // the failures may have changed
+	running     []*turn       // the one that has waited longest for a run comes first
 	turnsOf     map[cause.ID]turns
 	// toBisect has the titles of the failures that have had a turn since the last bisection.
 	toBisect []cause.ID
@@ -49,30 +51,42 @@ type turns struct {
 	areOver    bool // the latest has finished the work, or has used up the time
 }
 
-// turn is a call of [reproduce.Keep] in the background.
+// turn is a follow-up in progress.
 type turn struct {
+	*reproduce.Keeper
 	failure  night.Failure
 	shrinks  bool
 	end      time.Time // when it gives way to a rival
-	hasRival atomic.Bool
-	cancel   func()
-
-	// The fields below may be read once the turn has ended.
-	kept    reproduce.Kept
-	err     error
-	runs    []explore.Run // those that have shown some failure
-	yielded bool
+	hasRival bool
+	gaveWay  bool
 }
 
-// isOver reports whether the turn must give way. It may still wait for its last runs.
-func (t *turn) isOver() bool { return t.hasRival.Load() && time.Now().After(t.end) }
+// isDue reports whether the turn must give way. It may still have a few runs.
+func (t *turn) isDue() bool { return !t.shrinks || t.hasRival && time.Now().After(t.end) }
 
-// advanceFollowUps records the turns that have ended, begins others, and tells the search what to
-// avoid and how much time to leave. It does not wait.
-func (x *search) advanceFollowUps(ctx context.Context) {
-	for range len(x.ended) {
-		x.endTurn(ctx, <-x.ended)
+// nextOfTurns returns the next run of any turn, or nil. It ends the turns that have done their
+// work, and begins others.
+func (x *search) nextOfTurns(ctx context.Context) *campaign.Job {
+	for i := 0; i < len(x.running); i++ {
+		t := x.running[i]
+		if t.gaveWay = t.gaveWay || t.isDue(); t.gaveWay {
+			t.WrapUp()
+		}
+		if job := t.Next(); job != nil {
+			x.running = append(slices.Delete(x.running, i, i+1), t)
+			return job
+		}
+		if t.IsOver() {
+			x.endTurn(ctx, t)
+			x.advanceFollowUps(ctx)
+			i-- // the next turn has moved up
+		}
 	}
+	return nil
+}
+
+// advanceFollowUps begins turns, and tells the search what to avoid and how much time to leave.
+func (x *search) advanceFollowUps(ctx context.Context) {
 	if !x.hasNews {
 		return
 	}
@@ -86,36 +100,32 @@ func (x *search) advanceFollowUps(ctx context.Context) {
 		func(f night.Failure) bool { return isFrequent(f) && x.turnsOf[f.Title].shrinking == 0 }) {
 		part = urgentPart
 	}
-	x.night.beside.SetPart(part)
+	x.mix.SetPart(part)
 	if x.ReservedTime = 0; len(waiting)+len(x.toBisect) > 0 {
 		x.ReservedTime = x.bisectTime()
 	}
 	for _, f := range waiting {
-		shrinks := maxShrinking > len(slices.DeleteFunc(slices.Clone(x.running),
-			func(t *turn) bool { return !t.shrinks || t.isOver() }))
+		shrinks := maxShrinking > len(slices.DeleteFunc(slices.Clone(x.running), (*turn).isDue))
 		needsReplay := !x.turnsOf[f.Title].isReplayed && !f.HasWorkingPlan() &&
-			time.Now().Before(x.until)
+			time.Now().Before(x.Campaign.Until)
 		if (shrinks || needsReplay) && x.mayBegin(f) && ctx.Err() == nil {
 			x.beginTurn(ctx, &turn{failure: f, shrinks: shrinks})
 		}
 	}
 	for _, t := range x.running {
-		t.hasRival.Store(slices.ContainsFunc(waiting, func(f night.Failure) bool {
+		t.hasRival = slices.ContainsFunc(waiting, func(f night.Failure) bool {
 			return f.Title != t.failure.Title &&
 				x.turnsOf[f.Title].shrinking <= x.turnsOf[t.failure.Title].shrinking
-		}))
+		})
 	}
 }
 
 // mayBegin reports whether a failure may have a turn now. Failures of the same read take turns,
-// since shrinking renames them. The search makes its own replays first, as long as it runs.
+// since shrinking renames them.
 func (x *search) mayBegin(f night.Failure) bool {
 	hasTurn := slices.ContainsFunc(x.running,
 		func(t *turn) bool { return t.failure.Title.General() == f.Title.General() })
-	awaitsReplays := slices.ContainsFunc(x.Failures, func(found *explore.FoundFailure) bool {
-		return found.Name() == f.Failure() && found.Replays.Len() < x.Replays
-	})
-	return len(x.running) < maxTurns && !hasTurn && (!awaitsReplays || x.Poll == nil)
+	return len(x.running) < maxTurns && !hasTurn
 }
 
 func isFrequent(f night.Failure) bool {
@@ -138,70 +148,81 @@ func (x *search) bisectTime() time.Duration {
 	if x.night.opts.Bisect.Good == "" {
 		return 0
 	}
-	return x.until.Sub(x.began) / 3
+	return x.Campaign.Until.Sub(x.began) / 3
 }
 
-// beginTurn starts the work of a turn.
+// beginTurn begins the follow-up of a turn.
 func (x *search) beginTurn(ctx context.Context, t *turn) {
-	ctx, t.cancel = context.WithCancel(ctx)
 	length := firstTurn
 	for range x.turnsOf[t.failure.Title].shrinking {
 		length *= turnGrowth
 	}
-	opts := x.followUpOptions(&t.failure)
+	f, opts := &t.failure, x.followUpOptions(&t.failure)
 	t.end = time.Now().Add(length)
-	if !x.noShrinking {
-		opts.Until = x.until.Add(-min(x.bisectTime(), time.Until(x.until)/2))
+	if until := x.Campaign.Until; !x.noShrinking {
+		opts.Until = until.Add(-min(x.bisectTime(), time.Until(until)/2))
 	}
-	opts.Made = func(r explore.Run) { t.runs = append(t.runs, r) }
-	opts.Yield = func() bool {
-		t.yielded = t.yielded || !t.shrinks || t.isOver()
-		return t.yielded
+	var err error
+	if t.Keeper, err = reproduce.Keep(ctx, x.env, f.Dir, opts); err != nil {
+		x.night.noteUnsavedPlan(ctx, *f, err)
+		x.turnsOf[f.Title], x.hasNews = turns{isReplayed: true, areOver: true}, true
+		return
 	}
 	x.running = append(x.running, t)
-	go func() {
-		t.kept, t.err = reproduce.Keep(ctx, x.env, t.failure.Dir, opts)
-		x.ended <- t
-	}()
+	if t.IsOver() {
+		return
+	}
+	work := "replaying"
+	if t.shrinks {
+		work += fmt.Sprint(" and shrinking for up to ", time.Until(opts.Until).Round(time.Second))
+	}
+	fmt.Fprintf(x.env.Stderr, "%s: %s\n", work, render.Printable(f.DisplayName()))
 }
 
-// endTurn records the result of a turn that has ended.
+// endTurn ends a turn that has no run in progress, and records its result.
 func (x *search) endTurn(ctx context.Context, t *turn) {
-	t.cancel()
 	x.running, x.hasNews = slices.DeleteFunc(x.running, func(o *turn) bool { return o == t }), true
 	// If the failure gets a new name, the runs that keep the old name are another failure.
 	count := x.turnsOf[t.failure.Title]
 	delete(x.turnsOf, t.failure.Title)
-	x.improvePlan(ctx, t)
+	kept, err := t.Write(x.night.planPath(t.failure))
+	if err != nil {
+		x.night.noteUnsavedPlan(ctx, t.failure, err)
+	} else {
+		kept.Failed = x.improvePlan(ctx, &t.failure, kept)
+	}
+	x.adoptOrRemove(kept.Failed)
+	x.night.saveProgress()
 	if t.shrinks {
 		count.shrinking++
 	}
-	count.isReplayed, count.areOver = true, !t.yielded || !t.kept.Unfinished
+	count.isReplayed, count.areOver = true, t.shrinks && !t.gaveWay || !kept.Unfinished
 	x.turnsOf[t.failure.Title] = count
 	x.toBisect = append(x.toBisect, t.failure.Title)
 }
 
-// abandonFollowUps interrupts the turns in progress.
-func (x *search) abandonFollowUps(ctx context.Context) {
-	for _, t := range x.running {
-		t.cancel()
-	}
+// endTurns ends all turns once their campaign has returned.
+func (x *search) endTurns(ctx context.Context) {
 	for len(x.running) > 0 {
-		x.endTurn(ctx, <-x.ended)
+		x.endTurn(ctx, x.running[0])
 	}
 }
 
 // finishFollowUps makes the remaining turns once the search has stopped, and looks for the commits
 // that introduced the failures. It reports whether any failure has had a turn since the last call.
 func (x *search) finishFollowUps(ctx context.Context) bool {
-	x.Poll, x.hasNews = nil, true
-	for x.advanceFollowUps(ctx); len(x.running) > 0; x.advanceFollowUps(ctx) {
-		x.endTurn(ctx, <-x.ended)
+	x.hasNews = true
+	for x.advanceFollowUps(ctx); len(x.running) > 0 || x.hasNews; x.advanceFollowUps(ctx) {
+		err := x.Campaign.Run(ctx, func() (*campaign.Job, error) { return x.nextOfTurns(ctx), nil })
+		if x.endTurns(ctx); err != nil {
+			x.night.addNote("the replays of %s ended early: %v", x.System, err)
+			break
+		}
 	}
 	all := slices.DeleteFunc(x.night.summary.Failures(), func(f night.Failure) bool {
 		return f.System != x.System || !slices.Contains(x.toBisect, f.Title)
 	})
 	x.toBisect = nil
-	x.night.bisectNewFailures(ctx, all, x.until)
+	x.night.bisectNewFailures(ctx, all, x.Campaign.Until)
 	return len(all) > 0 && ctx.Err() == nil
 }

@@ -55,7 +55,8 @@ func exploreCmd() *cobra.Command {
 		"maximum number of clusters at once; fewer while the CPUs are busy")
 	f.Float64Var(&flags.Scenarios, "scenarios", explore.ScenarioShare,
 		"share of the time for scenarios, from 0 to 1; the other runs are random")
-	f.IntVar(&flags.Replays, "replays", 5, "how many times to replay a plan that fails in a new way")
+	f.IntVar(&flags.Replays, "replays", 5,
+		"how many times to replay a plan that fails in a new way,\nbefore it is shrunk")
 	f.BoolVar(&flags.FailFast, "fail-fast", false,
 		"start no new run after an invalid one; with --replays 0,\nstop immediately, without shrinking "+
 			"its plan")

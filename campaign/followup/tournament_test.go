@@ -1,23 +1,28 @@
-package reproduce
+package followup
 
 import (
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/campaign/focus"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
 // tournamentOf returns a tournament in which each entrant has a single fault.
-func tournamentOf(faults ...string) *tournament {
-	r := &tournament{repeatFor: 10 * time.Second, maxFruitlessRuns: maxFruitlessRuns}
+func tournamentOf(faults ...string) *Tournament {
+	r := &Tournament{repeatFor: 10 * time.Second, focused: &campaign.Plan{}}
 	for _, fault := range faults {
-		r.add(1, focus.Repeat(config.Config{}, []nemesis.Step{{Fault: fault}}, 0, 0))
+		r.add(1, 0, []run.Plan{focus.Repeat(config.Config{}, []nemesis.Step{{Fault: fault}}, 0, 0)})
 	}
 	return r
 }
+
+func anyEntrant(*Entrant) bool { return true }
 
 func TestATournamentFindsTheMostFailuresPerSecond(t *testing.T) {
 	seconds := map[string]time.Duration{"a": 10, "b": 10, "slow": 100}
@@ -26,19 +31,20 @@ func TestATournamentFindsTheMostFailuresPerSecond(t *testing.T) {
 		"a": {"a": 2, "slow": 1}, "b": {"a": 8, "b": 3}, "slow": {"slow": 1}, "": {},
 	} {
 		r := tournamentOf("slow", "a", "b", "b")
-		for e := r.next(); e != nil && r.runsBegun < 1000; e = r.next() {
-			if n := everyNth[e.Outline()]; n > 0 && e.runsEnded%n == 0 {
-				e.failures++
+		for !r.IsDecided() && !r.IsFruitless() && r.runsBegun < 1000 {
+			e := r.Next(anyEntrant)
+			if n := everyNth[e.Outline()]; n > 0 && e.Ended%n == 0 {
+				e.Failures++
 			}
-			e.runsEnded++
+			e.Ended++
 			e.took += seconds[e.Outline()] * time.Second
 		}
 		got := ""
-		if best := r.best(); best != nil {
+		if best := r.Best(); best != nil {
 			got = best.Outline()
 		}
-		if got != want || r.runsBegun > 60 || len(r.entrants) != 3 {
-			t.Errorf("%v: %q won among %d after %d runs, want %q", everyNth, got, len(r.entrants),
+		if got != want || r.runsBegun > 60 || len(r.Entrants) != 3 {
+			t.Errorf("%v: %q won among %d after %d runs, want %q", everyNth, got, len(r.Entrants),
 				r.runsBegun, want)
 		}
 	}
@@ -48,9 +54,9 @@ func TestAFaultThatFailedRunsShareIsTriedEarly(t *testing.T) {
 	r := tournamentOf("a", "b", "c", "d", "shared")
 	r.failedRuns, r.recentFaults = 2, map[string]int{"d": 1, "shared": 2}
 	for range seededEntrants {
-		r.next()
+		r.Next(anyEntrant)
 	}
-	if got := r.next().Outline(); got != "shared" {
+	if got := r.Next(anyEntrant).Outline(); got != "shared" {
 		t.Errorf("got %q, want the shared fault", got)
 	}
 }
@@ -58,13 +64,13 @@ func TestAFaultThatFailedRunsShareIsTriedEarly(t *testing.T) {
 func TestPartsRunSoonAlthoughTheWholePlanFails(t *testing.T) {
 	r := tournamentOf()
 	for _, n := range []int{20, 1, 2, 3} {
-		r.add(1, focus.Repeat(config.Config{}, make([]nemesis.Step, n), 0, 0))
+		r.Enter(focus.Repeat(config.Config{}, make([]nemesis.Step, n), 0, 0), failure.Target{})
 	}
 	var got []int
 	for range 4 {
-		e := r.next()
-		if e.runsEnded++; len(e.Steps()) == 20 {
-			e.failures++
+		e := r.Next(anyEntrant)
+		if e.Ended++; len(e.Steps()) == 20 {
+			e.Failures++
 		}
 		got = append(got, len(e.Steps()))
 	}

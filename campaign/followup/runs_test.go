@@ -1,8 +1,9 @@
-package reproduce
+package followup
 
 import (
 	"testing"
 
+	"github.com/raftcheck/raftcheck/campaign"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/run"
@@ -45,8 +46,9 @@ func TestOtherFailuresOfASmallerPlanDoNotCount(t *testing.T) {
 		if len(tc.broken.Findings) > 0 {
 			name = tc.broken.Findings[0].Class
 		}
-		s := planShrinker{target: failure.Named(cause.ParseID(name))}
-		if got := s.reproduced(res); got != tc.want {
+		f := FollowUp{saved: &campaign.Plan{}}
+		f.saved.Target = failure.Named(cause.ParseID(name))
+		if got := f.shows(res); got != tc.want {
 			t.Errorf("%s: got %v", tc.why, got)
 		}
 	}
