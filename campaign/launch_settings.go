@@ -38,7 +38,7 @@ var (
 		"FaultDuration", "LongFault", "Overlap", "KeepMajority", "Paced", "OnEvents", "Event",
 		"OpTimeout", "BootLimit", "RecoveryLimit", "AvailabilityLimit", "CheckLimit", "NodeLogLimit",
 		"RecoveryLimitFixed", "AvailabilityLimitFixed", "Secrets", "Store", "Fake", "Control",
-		"CrashStates", "CrashPoints"}
+		"CrashStates", "CrashPoints", "SuiteSystem", "SuiteWorkload"}
 )
 
 // notAWord matches a value of an option that may be a path, a command or the source of a secret.

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 )
 
@@ -15,5 +16,11 @@ func TestCommandsInASequenceAreAnnounced(t *testing.T) {
 			!strings.Contains(got[0].text, "repair") {
 			t.Errorf("%s: got %+v, %v, want a line with the command", key, got, err)
 		}
+	}
+}
+
+func TestTheNamesOfASuiteNeedNoTrust(t *testing.T) {
+	if got := unlistedFields(config.Config{SuiteSystem: "a", SuiteWorkload: "b"}); got != nil {
+		t.Errorf("the question before a replay shows %+v", got)
 	}
 }
