@@ -133,10 +133,12 @@ func isFrequent(f night.Failure) bool {
 		!f.Details().Nights[0].IsOnlyInReplays()
 }
 
-// needsOfFrequent returns [explore.Search.Frequent], given the failures of the night.
+// needsOfFrequent returns [explore.Search.Frequent], given the failures of the night. A plan that
+// no replay has confirmed says nothing about what its failure needs.
 func (x *search) needsOfFrequent(all []night.Failure) (needs []explore.Needs) {
 	for _, f := range all {
-		if p := f.Details().Plan; f.System == x.System && isFrequent(f) && p != nil {
+		p := f.Details().Plan
+		if f.System == x.System && isFrequent(f) && p != nil && p.ReplaysFailed > 0 {
 			needs = append(needs, explore.Needs{Writes: p.Writes.Names(), Faults: p.Faults})
 		}
 	}

@@ -90,3 +90,17 @@ func TestATurnTakesARunThatNoStoryExplains(t *testing.T) {
 		t.Errorf("got the run %q and the other runs %q, want only %q", f.Dir, opts.OtherRuns, want)
 	}
 }
+
+func TestOnlyAPlanThatHasFailedAgainSteersTheSearch(t *testing.T) {
+	x := searchWithPlans(t, "jobs", "queues")
+	for i, fault := range []string{"kill", "pause"} {
+		p := &x.night.summary.Plans[i]
+		p.Shrunk, p.Faults, p.ReplaysFailed, p.Replays = true, []string{fault}, i, 20
+	}
+	addFailedRuns(x, 10, "", "jobs")
+	addFailedRuns(x, 10, "", "queues")
+	got := x.needsOfFrequent(x.night.summary.Failures())
+	if len(got) != 1 || !cmp.Equal(got[0].Faults, []string{"pause"}) {
+		t.Errorf("got %+v, want only the pause", got)
+	}
+}

@@ -136,6 +136,9 @@ func (p *listedPlan) DescribeReplays() string {
 
 // DescribeFile describes the regression file.
 func (p *listedPlan) DescribeFile() string {
+	if p.Shrunk && p.ReplaysFailed == 0 {
+		return "a regression file with a smaller plan, which no replay has confirmed"
+	}
 	if p.Shrunk && p.Unfinished {
 		return "a regression file with a partly shrunk story; the next night goes on with it"
 	}
