@@ -66,7 +66,7 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []night.Failure, unti
 	env.Stdout, env.Coverage = env.Stderr, nil
 	for _, f := range all {
 		isNew := f.State == night.New || len(s.summary.Nights) == 0 && f.Known == ""
-		if !isNew || f.Outcome != failure.Invalid || !s.hasMade(f.Dir) {
+		if !isNew || f.Outcome != failure.Invalid || f.Commit != "" || !s.hasMade(f.Dir) {
 			continue
 		}
 		fmt.Fprintf(env.Stderr, "searching for the commit that introduced %s\n",

@@ -28,7 +28,7 @@ func (x *search) newFailures(failures []night.Failure) (all []night.Failure) {
 	for _, bug := range night.Bugs(failures) {
 		for i, f := range append([]night.Failure{bug.Failure}, bug.Others...) {
 			had := x.turnsOf[f.Title]
-			if !s.hasMade(f.Dir) || !f.NeedsBetterPlan() || had.areOver {
+			if !f.NeedsBetterPlan() || !s.canFollowUp(&f) || had.areOver {
 				continue
 			}
 			if s.planOf(f).Replays > 0 && !had.isReplayed {
@@ -79,13 +79,21 @@ func (x *search) followUpOptions(f *night.Failure) reproduce.KeepOptions {
 			f.Dir = runs[0]
 		}
 	}
+	if !x.night.hasMade(f.Dir) {
+		f.Dir = runs[0]
+	}
 	opts := x.night.keepOptions(*f)
 	opts.Campaign, opts.Replays, opts.Draft = &x.Campaign, x.replays, x.night.planOf(*f).Draft
 	opts.OtherRuns = slices.DeleteFunc(runs, func(dir string) bool { return dir == f.Dir })
 	return opts
 }
 
-// runsWith returns the directories of the runs that this process made and that show f. It omits
+// canFollowUp reports whether a failure has a run from which its follow-up may begin.
+func (s *suite) canFollowUp(f *night.Failure) bool {
+	return s.hasMade(f.Dir) || len(s.runsWith(f)) > 0
+}
+
+// runsWith returns the directories of the runs that this machine made and that show f. It omits
 // the runs in which f is only an effect of another failure.
 func (s *suite) runsWith(f *night.Failure) (dirs []string) {
 	for _, r := range s.summary.Runs {

@@ -123,3 +123,59 @@ func shortNight(ctx context.Context, t *testing.T, env run.Env, opts Options) []
 	}
 	return list.Open
 }
+
+// onOutput is a writer that calls f whenever it receives text.
+type onOutput struct {
+	text string
+	f    func()
+}
+
+func (o onOutput) Write(p []byte) (int, error) {
+	if strings.Contains(string(p), o.text) {
+		o.f()
+	}
+	return len(p), nil
+}
+
+func TestAResumedNightFollowsUpItsEarlierFailures(t *testing.T) {
+	for name, isCopied := range map[string]bool{"on this machine": false, "on another": true} {
+		t.Run(name, func(t *testing.T) {
+			first := t.TempDir()
+			t.Chdir(first)
+			synctest.Test(t, func(t *testing.T) {
+				ctx, interrupt := context.WithCancel(t.Context())
+				defer interrupt()
+				opts := Options{SearchJobs: 1, Budget: 10 * time.Minute}
+				p := shortNight(ctx, t, run.Env{Stderr: onOutput{"found ", interrupt}}, opts)
+				if p[0].Replays > 0 {
+					t.Fatalf("the plan has had %d replays already", p[0].Replays)
+				}
+				if isCopied {
+					t.Chdir(t.TempDir())
+					if err := os.CopyFS(".", os.DirFS(first)); err != nil {
+						t.Fatal(err)
+					}
+				}
+				// Once the search has begun, the failure does not show again.
+				var isSearching atomic.Bool
+				realRuns := 0
+				env := run.Env{Stderr: onOutput{"searching for", func() { isSearching.Store(true) }}}
+				env.Simulate = func(ctx context.Context, q run.Request) run.Result {
+					if isSearching.Load() {
+						return runtest.Run{}.Simulate(ctx, q)
+					}
+					realRuns++
+					q, err := run.Env{Stderr: io.Discard}.Request(q.Plan())
+					if err != nil {
+						return run.Result{Failure: err}
+					}
+					return run.Do(ctx, q)
+				}
+				opts.Resume = true
+				if p := shortNight(t.Context(), t, env, opts)[0]; p.Replays == 0 || realRuns > 0 != isCopied {
+					t.Errorf("the plan had %d runs before the search, and %d replays", realRuns, p.Replays)
+				}
+			})
+		})
+	}
+}

@@ -15,6 +15,9 @@ import (
 	"github.com/raftcheck/raftcheck/command/regression"
 	"github.com/raftcheck/raftcheck/command/reproduce"
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/harness/store/runsdir"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/ledger"
@@ -94,7 +97,20 @@ func (s *suite) noteUnsavedPlan(ctx context.Context, f night.Failure, err error)
 	}
 }
 
-// hasMade reports whether this process has made the run in dir.
+// rememberRuns takes over the runs of a night that is resumed.
+func (s *suite) rememberRuns() {
+	for _, r := range s.summary.Runs {
+		if r.Dir != "" && runsdir.IsOwn(r.Dir, s.opts.Store, store.ConfigFile, store.ScheduleFile) {
+			s.ownRunDirs = append(s.ownRunDirs, r.Dir)
+		}
+		for _, p := range r.Causes() {
+			s.printedFailures = collect.AppendUnique(s.printedFailures,
+				failureKey{r.System, failure.NameInRun(&p)})
+		}
+	}
+}
+
+// hasMade reports whether the night has made the run in dir on this machine.
 func (s *suite) hasMade(dir string) bool { return dir != "" && slices.Contains(s.ownRunDirs, dir) }
 
 // planOf returns the saved plan of a failure, or nil.

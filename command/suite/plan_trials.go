@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,6 +31,8 @@ type planTrial struct {
 	plan   night.SavedPlan
 	// until is when the trial begins no more runs. It is zero if the trial may take all the time.
 	until time.Time
+	// needsRun reports that the failure awaits a follow-up, but its runs are from another machine.
+	needsRun bool
 }
 
 // longProofShare is the share of the budget for plans with long proofs (over [ledger.ThreeNights]
@@ -80,6 +83,12 @@ func (x *search) planTrial(ctx context.Context, p *night.SavedPlan) (*planTrial,
 	t := &planTrial{Trial: test.Trial(x.Request), search: x, plan: *p}
 	// A shard makes all the runs, since it may be the only shard that has the plan.
 	t.Needed, t.Ended = s.summary.RunsWanted(*p), t.recordRun
+	t.needsRun = slices.ContainsFunc(s.summary.Failures(), func(f night.Failure) bool {
+		return s.planOf(f) == p && f.NeedsBetterPlan() && !s.canFollowUp(&f)
+	})
+	if t.needsRun {
+		t.Needed = p.Needed
+	}
 	t.Row = night.Run{System: p.System, PlanOf: p.Failure, Attached: x.placeholder.Attached}
 	return t, nil
 }
@@ -115,7 +124,8 @@ func (t *planTrial) recordRun(r trial.Run) {
 	}
 	fmt.Fprintf(x.night.env.Stderr, "%-8s %s\n", r.Row.Outcome, render.Printable(label))
 	hasUsedItsShare := !t.until.IsZero() && time.Now().After(t.until)
-	isDecided := x.night.summary.RunsWanted(t.plan) == 0 // another run may have shown the failure
+	// Another run may have shown the failure.
+	isDecided := !t.needsRun && x.night.summary.RunsWanted(t.plan) == 0
 	if hasUsedItsShare || isDecided {
 		t.Stop()
 	}

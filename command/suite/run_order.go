@@ -108,6 +108,7 @@ func (s *suite) planResume(
 	if err := s.resumeSearches(ctx, current, last); err != nil {
 		return err
 	}
+	s.rememberRuns()
 	if len(s.todo)+len(s.searches) == 0 && s.opts.Known == "" {
 		return exit.Usagef("omit --resume to start over", "the suite in %s is complete", s.opts.Out)
 	}

@@ -49,8 +49,8 @@ type suite struct {
 	// file is the parsed suite file. It is nil for [Explore].
 	file *suiteFile
 
-	// ownRunDirs has the directories of the runs that this process made. Only those are shrunk or
-	// bisected: other runs may come from a CI cache, and cannot be trusted to name programs to start.
+	// ownRunDirs has the directories of the night's runs that this machine made. Only those are
+	// shrunk or bisected: others may come from a CI cache, and cannot be trusted to name programs.
 	ownRunDirs      []string
 	printedFailures []failureKey
 	// summary has a row for each run, and the results of earlier nights.
