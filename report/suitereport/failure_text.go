@@ -12,7 +12,6 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/failure"
-	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -258,7 +257,6 @@ func (f *listedFailure) describeOccurrences() string {
 	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 	inBuild := func(build string) string { return render.Prefixed(" in build ", build) }
 	runs, tonight := phrase.Count(f.Ran, "run"), &f.Details().Nights[0]
-	onlySearched := tonight.Rate(ledger.Matrix).Runs == 0
 	switch {
 	case f.Details().Plan != nil && len(f.Runs) == 0:
 		return f.describeAbsence()
@@ -267,11 +265,13 @@ func (f *listedFailure) describeOccurrences() string {
 	case f.State == night.Fixed:
 		return fmt.Sprintf("absent from %s%s; last seen on %s%s", runs, inBuild(f.Build), day(f.Last),
 			inBuild(f.LastBuild))
-	case f.State == night.Unseen && onlySearched:
+	case f.State == night.Unseen && !tonight.HasMatrix:
 		return runs + " did not show the failure, but it has no saved plan, " +
 			"and a search can miss it; last seen on " + day(f.Last)
 	case f.State == night.Unseen && f.Details().Proof.VoidPasses() > 0:
 		return "absent from " + runs + ", though the build is the same; last seen on " + day(f.Last)
+	case f.State == night.Unseen && f.Details().Proof.Needed == 0:
+		return "absent from " + runs + ", but its rate is not known; last seen on " + day(f.Last)
 	case f.State == night.Unseen:
 		return fmt.Sprintf("absent from %s, which happens by chance in %.0f %% of such nights; "+
 			"last seen on %s", runs, max(100*f.Chance, 1), day(f.Last))
@@ -297,10 +297,10 @@ func (f *listedFailure) describeOccurrences() string {
 }
 
 // describeRates says in how many runs of a night a failure occurred.
-func describeRates(n *night.NightRound) string {
-	inRuns, inReplays := n.Rate(ledger.Matrix, ledger.Search), n.Rate(ledger.Plan)
+func describeRates(n *night.NightRates) string {
+	inRuns, inReplays := n.Runs, n.Replays
 	runs := fmt.Sprintf("%d of %s", inRuns.Failed, phrase.Count(inRuns.Runs, "run"))
-	if n.Rate(ledger.Matrix).Runs > 0 {
+	if n.HasMatrix {
 		runs += " of the affected combinations"
 	} else if n.HasOtherGroups {
 		runs += " of its search"

@@ -10,7 +10,6 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/failure"
-	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
@@ -102,10 +101,13 @@ func NewNightTable(s *Suite) *NightTable {
 }
 
 // cell returns the failure's cell for the night that began at a time.
-func (f *listedFailure) cell(n *night.NightRound, began time.Time) nightCell {
+func (f *listedFailure) cell(n *night.NightRates, began time.Time) nightCell {
 	day, rate := began.UTC().Format(time.DateOnly), n.ShownRate()
 	hint := day + ": in " + describeRates(n)
-	switch runs := cmp.Or(rate.Runs, n.Rate(ledger.Plan).Runs); {
+	switch runs := cmp.Or(rate.Runs, n.Replays.Runs); {
+	case n.IsOnlyEffect:
+		return nightCell{"unknown", "?", day + ": its findings occurred only together with another " +
+			"failure", n.Link}
 	case n.IsShown():
 		class, _ := render.Style(f.Outcome)
 		sign := fmt.Sprintf("%d/%d", rate.Failed, runs)
@@ -113,9 +115,6 @@ func (f *listedFailure) cell(n *night.NightRound, began time.Time) nightCell {
 			sign = "plan " + sign
 		}
 		return nightCell{class, sign, hint, n.Link}
-	case n.MayHaveOccurred():
-		return nightCell{"unknown", "?", day + ": its findings occurred only together with another " +
-			"failure", n.Link}
 	case runs > 0: // no check mark: the runs may have missed the failure by chance
 		return nightCell{"none", fmt.Sprintf("0/%d", runs), hint, ""}
 	}

@@ -194,6 +194,7 @@ func ReadSuite(r io.Reader) (*Suite, error) {
 	if s.Schema != Schema || len(s.Runs) == 0 {
 		return nil, errors.New("it contains no runs of a suite")
 	}
+	s.AddRecords()
 	return &s, nil
 }
 

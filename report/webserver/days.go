@@ -1,6 +1,7 @@
 package webserver
 
 import (
+	"maps"
 	"path"
 	"slices"
 	"time"
@@ -27,12 +28,9 @@ func suiteByDay(runs []runRow) *suitereport.Suite {
 		return nil
 	}
 	s := &suitereport.Suite{}
-	for day, rows := range byDay {
-		s.Nights = append(s.Nights, (&night.Results{Began: day, Runs: rows}).Tonight())
+	for _, day := range slices.SortedFunc(maps.Keys(byDay), time.Time.Compare) {
+		s.Results = night.Results{Began: day, Runs: byDay[day], Nights: s.HandOn().Nights}
 	}
-	slices.SortFunc(s.Nights, func(a, b night.Night) int { return b.Began.Compare(a.Began) })
-	s.Began, s.Nights = s.Nights[0].Began, s.Nights[1:min(len(s.Nights), night.NightsKept)]
-	s.Runs = byDay[s.Began]
 	return s
 }
 

@@ -92,7 +92,7 @@ func TestTheOrderWithinARoundDoesNotMatter(t *testing.T) {
 			var round Round
 			for range rng.IntN(6) {
 				round = append(round, Entry{Result: results[rng.IntN(len(results))], Runs: 1 + rng.IntN(4),
-					Source: Source(rng.IntN(4)), Inputs: build(fmt.Sprint(rng.IntN(6))),
+					Source: Source(rng.IntN(3)), Inputs: build(fmt.Sprint(rng.IntN(6))),
 					Setup: SearchSetup{"usual", time.Hour}})
 			}
 			var statuses [2]Status

@@ -15,8 +15,6 @@ type Source int
 const (
 	// Plan is a replay of the failure's plan. Its passes can prove a fix.
 	Plan Source = iota
-	// Matrix is a run that a suite file lists, and that each night repeats.
-	Matrix
 	// Search is a random run.
 	Search
 	// Uncounted is a run that would bias a rate. For example, a run that the budget ends early can
@@ -83,18 +81,6 @@ func (r Round) Rate(sources ...Source) confidence.Rate {
 
 // IsShown reports whether any run has shown the failure.
 func (r Round) IsShown() bool { return r.Count(failure.Shown) > 0 }
-
-// Repeating returns the round as if the runs from a source, and no others, had replayed a plan.
-func (r Round) Repeating(source Source) Round {
-	r = slices.Clone(r)
-	for i := range r {
-		isPlan := r[i].Source == source
-		if r[i].Source = Uncounted; isPlan {
-			r[i].Source = Plan
-		}
-	}
-	return r
-}
 
 // with returns a rate with further runs of a result.
 func with(rate confidence.Rate, result failure.Observation, runs int) confidence.Rate {

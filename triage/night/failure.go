@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -27,21 +26,15 @@ type Failure struct {
 	Owner string `json:"owner,omitempty"`
 	// Known names the known issue that explains every run with the failure, or is empty.
 	Known string `json:"known,omitempty"`
-	// Shown of Ran is tonight's [NightRound.ShownRate].
+	// Shown of Ran is tonight's [NightRates.ShownRate].
 	Shown int `json:"shown"`
 	Ran   int `json:"ran"`
-	// First is the night on which the failure began, and Last is the latest earlier night on which it
-	// occurred. Both are zero if it occurred on no earlier night.
-	First time.Time `json:"first,omitzero"`
-	Last  time.Time `json:"last,omitzero"`
-	// SinceBuild is the first build in which the failure occurred, LastBuild is the build of the night
-	// in Last, and Build is tonight's build. GoodBuild is the last build before SinceBuild. It is set
-	// only if that build had too many runs without the failure to be chance. A build that is not known
-	// is empty.
-	SinceBuild string `json:"since_build,omitempty"`
-	LastBuild  string `json:"last_build,omitempty"`
-	GoodBuild  string `json:"good_build,omitempty"`
-	Build      string `json:"build,omitempty"`
+	// Span has no nights if the failure occurred on no earlier night.
+	Span
+	// GoodBuild is the last build before SinceBuild. It is set only if that build had too many runs
+	// without the failure to be chance. Build is tonight's build, or empty if that is not known.
+	GoodBuild string `json:"good_build,omitempty"`
+	Build     string `json:"build,omitempty"`
 	// Commit is the commit that introduced the failure, if a bisection found it.
 	Commit string `json:"commit,omitempty"`
 	// SameBuild reports that SinceBuild was also tested on the night before the failure began, and did
@@ -63,9 +56,8 @@ type Failure struct {
 	failure.Problem `json:"-"`
 	// names holds Title and the names that earlier releases gave to the failure.
 	names  []cause.ID
-	groups map[string]bool // the combinations ([Run.Group]) in which the failure ever occurred
-	// independentRuns counts the runs of all nights in which it did not follow from another failure.
-	independentRuns int
+	record FailureRecord   // of the nights before tonight
+	groups map[string]bool // those of the record, of tonight's occurrences, and of its plan
 	// plannedTonight reports that tonight's suite has at least one of the groups.
 	plannedTonight bool
 	// occurrences are tonight's runs with the failure.
@@ -75,7 +67,7 @@ type Failure struct {
 
 // Details are the facts about a failure that are not fields of suite.json.
 type Details struct {
-	Nights []NightRound // tonight first
+	Nights []NightRates // tonight first
 	// Example is from the first of [Failure.Runs], or else from an earlier night.
 	Example  Example
 	Variants []Variant
@@ -133,25 +125,27 @@ type Commit struct {
 
 // Failures returns the failures of tonight and of earlier nights, the worst first, and new failures
 // before older failures of the same severity.
-func (s *Results) Failures() []Failure {
+func (s *Results) Failures() []Failure { return s.failuresWith(s.trackedPlans()) }
+
+func (s *Results) trackedPlans() []SavedPlan {
 	if !s.TracksPlans() {
-		return s.failuresWith(nil)
+		return nil
 	}
-	return s.failuresWith(s.Plans)
+	return s.Plans
 }
 
 // failuresWith is [Results.Failures] for the given plans. Its result has a failure for each of
 // them.
 func (s *Results) failuresWith(plans []SavedPlan) []Failure {
-	nights, renamed := updateFormerNames(append([]Night{s.Tonight()}, s.Nights...))
+	nights, failures := distinctFailures(append([]Night{s.Tonight()}, s.Nights...), plans)
 	problems := make([][]failure.Problem, len(s.Runs))
 	for i := range s.Runs {
 		problems[i] = s.Runs[i].sortedProblems()
 	}
 	var all []Failure
-	for _, f := range distinctFailures(nights, plans, renamed) {
+	for _, f := range failures {
 		f.addRuns(s.runs(), problems)
-		listed := f.setState(nights)
+		listed := f.setState(nights, s.matrixRoundOf(f))
 		f.trackPlans(s, plans)
 		if !listed && f.details.Plan == nil {
 			continue

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -13,82 +14,90 @@ func (f *Failure) includes(o failure.Outcome, name cause.ID) bool {
 	return o == f.Outcome && slices.Contains(f.names, name)
 }
 
-// distinctFailures returns the distinct failures of all nights, which are given tonight first. A
-// failure is listed only if some run had it without another failure as its cause. Each plan has a
-// failure, even if no night shows it any longer. A failure that was renamed also keeps its former
-// name.
-func distinctFailures(
-	nights []Night, plans []SavedPlan, renamed map[formerName]cause.ID,
-) (all []*Failure) {
-	for i := range nights {
-		for _, g := range nights[i].Groups {
-			for _, p := range g.Problems {
-				isListed := slices.ContainsFunc(all, func(f *Failure) bool {
-					return f.System == g.System && f.Outcome == p.Outcome && f.Title == p.Failure
-				})
-				if isListed || p.Failure.IsZero() || p.unexplainedRuns() == 0 {
-					continue
-				}
-				f := &Failure{System: g.System, Outcome: p.Outcome, Title: p.Failure,
-					names: []cause.ID{p.Failure}}
-				f.findGroups(nights)
-				all = append(all, f)
+// distinctFailures returns the failures that have a record or a plan, and those that occur on the
+// first of the nights without another failure as their cause. It also returns the nights with
+// today's names; a failure that was renamed keeps its former name too.
+func distinctFailures(nights []Night, plans []SavedPlan) (updated []Night, all []*Failure) {
+	nights, renamed := updateFormerNames(nights)
+	records := renamedRecords(nights, renamed)
+	for _, g := range nights[0].Groups {
+		for _, p := range g.Problems {
+			if !p.Failure.IsZero() && p.unexplainedRuns() > 0 {
+				r := FailureRecord{System: g.System, Failure: p.Failure, Outcome: p.Outcome}
+				collect.FindOrAdd(&records, r, r.isFor)
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b *Failure) int {
-		return cmp.Or(cmp.Compare(b.independentRuns, a.independentRuns),
-			cmp.Compare(failure.Distance(a.Title.Kind), failure.Distance(b.Title.Kind)))
-	})
-	for former, name := range renamed {
-		if name.Needs != "" {
-			continue // the former name is free for the next bug of the same read
-		}
-		for _, f := range all {
-			if f.System == former.system && f.includes(failure.Invalid, name) {
+	for _, r := range records {
+		f := newFailure(r)
+		for former, name := range renamed {
+			// If the name has writes, the former name is free for the next bug of the same read.
+			if name.Needs == "" && former.system == f.System && f.includes(failure.Invalid, name) {
 				f.names = append(f.names, former.name)
 			}
 		}
+		all = append(all, f)
 	}
 	for _, p := range plans {
 		if !slices.ContainsFunc(all, func(f *Failure) bool { return f.owns(&p) }) {
-			all = append(all, &Failure{System: p.System, Outcome: failure.Invalid, Title: p.Failure,
-				names: []cause.ID{p.Failure}})
+			all = append(all,
+				newFailure(FailureRecord{System: p.System, Failure: p.Failure, Outcome: failure.Invalid}))
 		}
 	}
 	for _, f := range all {
-		// Once the failure has occurred by itself, the runs in which it followed from another count too.
-		// If it never has, they count on all nights.
-		oldest := f.findGroups(nights)
-		for i := range nights {
-			f.details.Nights = append(f.details.Nights, f.readNight(&nights[i], oldest < 0 || i <= oldest))
-		}
+		f.findIn(nights)
 	}
-	return all
+	slices.SortStableFunc(all, func(a, b *Failure) int {
+		return cmp.Or(cmp.Compare(b.independentRuns(), a.independentRuns()),
+			cmp.Compare(failure.Distance(a.Title.Kind), failure.Distance(b.Title.Kind)))
+	})
+	return nights, all
 }
 
-// findGroups finds the groups of the failure's saved plan, and the combinations in which it has
-// ever occurred by itself, not as an effect. It returns the index of the oldest night on which it
-// did, or -1.
-func (f *Failure) findGroups(nights []Night) (oldest int) {
-	f.groups, f.independentRuns, oldest = map[string]bool{}, 0, -1
-	for i := range nights {
-		for _, g := range nights[i].Groups {
-			for _, p := range g.Problems {
-				if g.System == f.System && f.includes(p.Outcome, p.Failure) && p.unexplainedRuns() > 0 {
-					f.groups[g.Group], oldest = true, i
-					f.independentRuns += p.unexplainedRuns()
-				}
-			}
-			if f.isOwnPlan(&g) {
-				f.groups[g.Group] = true
-			}
+func newFailure(r FailureRecord) *Failure {
+	f := &Failure{System: r.System, Outcome: r.Outcome, Title: r.Failure, record: r,
+		names: []cause.ID{r.Failure}, groups: map[string]bool{}}
+	for group := range r.Groups {
+		f.groups[group] = true
+	}
+	return f
+}
+
+// findIn adds the failure's groups of the first of the nights, and sets its rates on each.
+func (f *Failure) findIn(nights []Night) {
+	for i := range nights[0].Groups {
+		g := &nights[0].Groups[i]
+		if f.occursAloneIn(g) || f.isOwnPlan(g) {
+			f.groups[g.Group] = true
+		}
+		f.plannedTonight = f.plannedTonight || f.groups[g.Group]
+	}
+	f.details.Nights = f.ratesOn(nights)
+	if len(f.record.Groups) > 0 {
+		return
+	}
+	// A failure without a record is not new if another failure may have hidden it in every run.
+	for i := len(nights) - 1; i > 0; i-- {
+		n := &f.details.Nights[i]
+		if n.IsShown() && (!n.IsOnlyEffect || n.Runs.Failed == n.Runs.Runs) {
+			f.record.extend(&nights[i], n)
 		}
 	}
-	f.plannedTonight = slices.ContainsFunc(nights[0].Groups, func(g NightGroup) bool {
-		return f.groups[g.Group]
+}
+
+// independentRuns counts the runs of all nights in which the failure did not follow from another.
+func (f *Failure) independentRuns() (runs int) {
+	for _, n := range f.details.Nights {
+		runs += n.independent
+	}
+	return runs
+}
+
+// occursAloneIn reports whether a run of a group had the failure, and not as an effect of another.
+func (f *Failure) occursAloneIn(g *NightGroup) bool {
+	return g.System == f.System && slices.ContainsFunc(g.Problems, func(p NightProblem) bool {
+		return f.includes(p.Outcome, p.Failure) && p.unexplainedRuns() > 0
 	})
-	return oldest
 }
 
 // isOwnPlan reports whether a group has the runs of a saved plan of the failure.

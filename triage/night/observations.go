@@ -57,6 +57,28 @@ func (s *Results) roundOf(f *Failure, plan *SavedPlan) (round ledger.Round) {
 	return round
 }
 
+// matrixRoundOf returns what tonight's runs say about a failure, with the runs of the matrix as its
+// plan. Only their builds tell them apart.
+func (s *Results) matrixRoundOf(f *Failure) (round ledger.Round) {
+	for _, r := range s.runs() {
+		e := ledger.Entry{Result: failure.Passed, Runs: 1}
+		if r.Search || !r.PlanOf.IsZero() || r.Cut {
+			e.Source = ledger.Uncounted
+		}
+		couldShow := r.Outcome.HasVerdict() || f.Outcome != failure.Invalid && r.Outcome != failure.NotRun
+		if f.symptomIndex(r, r.Problems) >= 0 {
+			e.Result = failure.Shown
+		} else if e.Source != ledger.Plan || !f.groups[r.Group] || !couldShow {
+			continue
+		}
+		if e.Inputs = ledger.InputsOf(r.Builds); e.Inputs == nil { // its cluster may not have started
+			e.Inputs = ledger.InputsOf(f.details.Nights[0].builds)
+		}
+		round.Add(e)
+	}
+	return round
+}
+
 // statusOf returns how far tonight has come with the proof of a plan.
 func (s *Results) statusOf(f *Failure, plan *SavedPlan) ledger.Status {
 	status := plan.Status(s.roundOf(f, plan), s.Branch)

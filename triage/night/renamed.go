@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // This file follows a failure across a change of its name. A former name may cover several of
@@ -53,6 +54,27 @@ func updateFormerNames(nights []Night) (updated []Night, renamed map[formerName]
 		extendNames(updated, formerNames, renamed)
 	}
 	return updated, renamed
+}
+
+// renamedRecords returns the records of the night before the first, with the names that
+// [updateFormerNames] has given to the nights. If two get the same name, the later one stays.
+func renamedRecords(nights []Night, renamed map[formerName]cause.ID) (all []FailureRecord) {
+	if len(nights) < 2 {
+		return nil
+	}
+	lastFirst := func(a, b FailureRecord) int { return b.Last.Compare(a.Last) }
+	for _, r := range slices.SortedStableFunc(slices.Values(nights[1].Records), lastFirst) {
+		for range renamed { // a new name may have been replaced in turn
+			former := formerName{r.System, r.Failure}
+			remains := func(n Night) bool { return slices.ContainsFunc(n.Groups, former.occursIn) }
+			if name, ok := renamed[former]; ok && !slices.ContainsFunc(nights, remains) {
+				r.Failure = name
+			}
+		}
+		kept := collect.FindOrAdd(&all, r, r.isFor)
+		kept.FailedOn = collect.AppendUnique(slices.Clip(kept.FailedOn), r.FailedOn...)
+	}
+	return all
 }
 
 func recordedFormerNames(p NightProblem) []cause.ID { return p.Formerly }

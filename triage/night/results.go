@@ -1,10 +1,11 @@
 // Package night evaluates a night, which is one execution of a suite. From tonight's runs and the
-// summaries of earlier nights, it computes the failures, their states (such as new or fixed) and a
+// records of earlier nights, it computes the failures, their states (such as new or fixed) and a
 // verdict. It does not depend on reports or commands.
 //
-// Each night passes on a summary of its runs, see [Night], and a [SavedPlan] for each open failure.
-// Both are stored in suite.json. The plans are also stored separately as [OpenFailures], so that
-// they survive if suite.json is damaged or replaced by another suite.
+// Each night passes on a summary of its runs, see [Night], a [FailureRecord] for each failure, and
+// a [SavedPlan] for each open failure. All are stored in suite.json. The plans are also stored
+// separately as [OpenFailures], so that they survive if suite.json is damaged or replaced by
+// another suite.
 package night
 
 import (
@@ -148,7 +149,7 @@ func (s *Results) Searches() bool {
 }
 
 // HandOn returns what the next night starts from: the summaries of tonight and of earlier nights,
-// and the commits and plans of the failures that are not fixed.
+// the records of their failures, and the commits and plans of the failures that are not fixed.
 func (s *Results) HandOn() (next Results) {
 	for _, f := range s.Failures() {
 		if f.Commit != "" && f.State != Fixed {
@@ -160,8 +161,9 @@ func (s *Results) HandOn() (next Results) {
 	if s.Tally().Made() > 0 {
 		tonight.GreenRequests = s.nextGreenRequests()
 		next.Nights = slices.Concat([]Night{tonight}, s.Nights)
+		next.Nights[0].Records = recordsAfter(next.Nights, s.trackedPlans(), s.matrixRoundOf)
 		if len(next.Nights) > 1 {
-			next.Nights[1].GreenRequests = nil
+			next.Nights[1].Records, next.Nights[1].GreenRequests = nil, nil
 		}
 	}
 	next.Nights = next.Nights[:min(len(next.Nights), NightsKept)]

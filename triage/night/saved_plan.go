@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -66,12 +65,9 @@ type SavedPlan struct {
 
 	// Example is from the night on which the failure last showed.
 	Example Example `json:"example,omitzero"`
-	// First, Last, SinceBuild, LastBuild and Known are as in [Failure].
-	First      time.Time `json:"first,omitzero"`
-	Last       time.Time `json:"last,omitzero"`
-	SinceBuild string    `json:"since_build,omitempty"`
-	LastBuild  string    `json:"last_build,omitempty"`
-	Known      string    `json:"known,omitempty"`
+	Span
+	// Known is as in [Failure].
+	Known string `json:"known,omitempty"`
 	// NameTaken reports that another issue or entry had the name in Entry when the failure last
 	// showed. An issue of that name then does not prove that Entry was pasted.
 	NameTaken bool `json:"name_taken,omitempty"`

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/internal/stats"
+	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
 	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
@@ -24,115 +25,78 @@ const (
 	Unseen State = "not seen"
 )
 
-// episode is the nights from the beginning of a failure until tonight.
-type episode struct {
-	// first and last are the indexes of the first and the latest earlier night with the failure, or 0
-	// if there is none.
-	first, last int
-	isFixed     bool
-	// record takes the runs of the matrix for the failure's plan, since they are the same each night.
-	// A random search may miss a failure for many nights.
-	record ledger.Record
-}
-
-// latestEpisode follows the failure through the earlier nights.
-func (f *Failure) latestEpisode() (e episode) {
-	nights := f.details.Nights
-	var buggy ledger.Inputs // passes of these builds were luck, also before the failure showed
-	for _, n := range nights {
-		if n.IsShown() {
-			buggy = append(buggy, ledger.InputsOf(n.builds)...)
-		}
-	}
-	for i := len(nights) - 1; i > 0; i-- {
-		round := nights[i].Repeating(ledger.Matrix)
-		if nights[i].MayHaveOccurred() {
-			if e.first == 0 || e.isFixed {
-				e = episode{first: i, record: ledger.Record{FailedOn: buggy}}
-			}
-			e.last = i
-			round.Add(ledger.Entry{Result: failure.Shown, Runs: 1, Source: ledger.Uncounted})
-		}
-		e.isFixed = e.isFixed || nights[i].fixed || e.record.Status(round, "").IsFixed()
-		e.record = e.record.With(round, "")
-	}
-	return e
-}
-
-// setState sets the state of the failure from all nights, tonight first, and reports whether the
-// failure belongs in tonight's report.
-func (f *Failure) setState(nights []Night) bool {
+// setState sets the state of the failure from its record and from round, which is tonight's
+// [Results.matrixRoundOf]. It reports whether the failure belongs in tonight's report.
+func (f *Failure) setState(nights []Night, round ledger.Round) bool {
 	tonight := &f.details.Nights[0]
 	rate := tonight.ShownRate()
 	f.Shown, f.Ran, f.Build = rate.Failed, rate.Runs, runfacts.Describe(tonight.builds)
 	if f.Outcome == failure.Failed { // a failure of raftcheck is neither new nor fixed in a build
 		return f.Shown > 0
 	}
-	e := f.latestEpisode()
-	isOpen := e.first > 0 && !e.isFixed
-	if e.first > 0 {
-		f.First, f.Last = nights[e.first].Began, nights[e.last].Began
-		f.LastBuild = runfacts.Describe(f.details.Nights[e.last].builds)
-	}
-	proof := e.record.Status(tonight.Repeating(ledger.Matrix), "")
-	f.details.Proof = proof
+	r, proof := &f.record, f.record.Status(round, "")
+	isOpen := !r.Last.IsZero() && !r.wasFixed(round)
+	f.Span, f.details.Proof = r.Span, proof
 	switch {
 	case len(nights) == 1: // there is no earlier night to compare with
 		return true
 	case f.Shown > 0 && isOpen:
 		f.State = Still
 	case f.Shown > 0:
-		if f.State, e.first = New, 0; f.Known != "" {
+		if f.State, f.SinceBuild = New, f.Build; f.Known != "" {
 			f.State = Still // a known issue is not news
 		}
+		f.setGoodBuild(0)
+		return true
 	case !isOpen || !f.plannedTonight:
 		return false // the failure could not occur, or was reported as fixed before
 	default:
-		f.State, f.Chance = Unseen, e.record.Rate.ChanceOfPasses(proof.Passes+proof.VoidPasses())
+		if f.State, f.Chance = Unseen, 1; r.Rate.Failed > 0 {
+			f.Chance = r.Rate.ChanceOfPasses(proof.Passes + proof.VoidPasses())
+		}
 		if proof.IsFixed() {
 			f.State = Fixed
 		}
 	}
-	f.setFirstBuild(e.first)
+	if first := indexOf(nights, r.First); first >= 0 {
+		f.setGoodBuild(first)
+	}
 	return true
 }
 
-// setFirstBuild sets SinceBuild to the build of the night on which the failure began. It sets
-// GoodBuild or SameBuild from the nights before.
-func (f *Failure) setFirstBuild(first int) {
+// setGoodBuild sets GoodBuild or SameBuild from the nights before the one on which the failure
+// began, which has the index first.
+func (f *Failure) setGoodBuild(first int) {
 	const significant = 0.05
 	nights := f.details.Nights
-	f.SinceBuild = runfacts.Describe(nights[first].builds)
 	before := first + 1 // becomes the latest earlier night that ran without the failure
-	for before < len(nights) &&
-		(nights[before].ShownRate().Runs == 0 || nights[before].MayHaveOccurred()) {
+	for before < len(nights) && (nights[before].Runs.Runs == 0 || nights[before].IsShown()) {
 		before++
 	}
 	if before == len(nights) || runfacts.Describe(nights[before].builds) == "" {
 		return
 	}
-	hasSameBuild := func(n NightRound) bool {
+	hasSameBuild := func(n NightRates) bool {
 		return ledger.InputsOf(nights[before].builds).IncludeBuild(ledger.InputsOf(n.builds))
 	}
 	if f.SameBuild = hasSameBuild(nights[first]); f.SameBuild {
 		return
 	}
-	var good, bad ledger.Round
+	var good, bad confidence.Rate
 	for _, n := range nights[before:] {
-		if n.MayHaveOccurred() || !hasSameBuild(n) {
+		if n.IsShown() || !hasSameBuild(n) {
 			break
 		}
-		good = append(good, n.Round...)
+		good = good.Plus(n.Runs)
 	}
-	latest := slices.IndexFunc(nights[:first], func(n NightRound) bool { return n.IsShown() })
+	latest := slices.IndexFunc(nights[:first], func(n NightRates) bool { return n.IsShown() })
 	if latest < 0 {
 		latest = first
 	}
 	for _, n := range nights[latest : first+1] {
-		bad = append(bad, n.Round...)
+		bad = bad.Plus(n.Runs)
 	}
-	clean, rate := good.Rate(ledger.Matrix, ledger.Search), bad.Rate(ledger.Matrix, ledger.Search)
-	if stats.Fisher(0, clean.Runs, rate.Failed, rate.Runs) < significant {
+	if stats.Fisher(0, good.Runs, bad.Failed, bad.Runs) < significant {
 		f.GoodBuild = runfacts.Describe(nights[before].builds)
 	}
 }
@@ -157,14 +121,10 @@ func (f *Failure) setStateByPlan(issues []KnownIssue) {
 	p := f.details.Plan
 	// The replays decide, so the probability that the failure was absent by luck does not apply.
 	f.Chance = 0
-	// First and Last are the nights on which the failure was first and last seen.
-	f.Last, f.LastBuild = p.Last, p.LastBuild
-	if !f.First.Equal(p.First) {
-		// The saved results do not have the plan's first night as the start of the failure, for example
-		// because that night has been dropped. So the last good build is unknown.
+	if !f.First.Equal(p.First) { // the plan is older than the record, so the good build is unknown
 		f.GoodBuild, f.SameBuild = "", false
 	}
-	f.First, f.SinceBuild = p.First, p.SinceBuild
+	f.Span = p.Span
 	switch {
 	case len(f.Runs) > 0:
 		f.State = Still

@@ -15,16 +15,20 @@ import (
 // NightsKept is the number of earlier nights that a suite remembers.
 const NightsKept = 14
 
-// Night is the summary of one execution of a suite. It has enough to decide which failures are new,
-// how long runs usually take, and what to run first.
+// Night is the summary of one execution of a suite. It has enough to draw the table of nights, and
+// to tell how long runs usually take, and what to run first.
 type Night struct {
 	Began time.Time `json:"began"`
 	// Ended is zero if only one shard of the night is remembered.
 	Ended time.Time `json:"ended,omitzero"`
 	// Groups are the combinations of system, workload and faults that were planned.
 	Groups []NightGroup `json:"groups"`
-	// GreenRequests has the figures of each request from the last green night, up to this one, that
-	// had evidence for it. Only the latest night keeps them.
+
+	// Only the latest night keeps the other fields, which sum up the nights until then.
+
+	Records []FailureRecord `json:"records,omitempty"`
+	// GreenRequests has the figures of each request from the last green night that had evidence for
+	// it.
 	GreenRequests []Request `json:"green_requests,omitempty"`
 }
 
@@ -287,6 +291,9 @@ func GroupOf(n *Night, name string) *NightGroup {
 	}
 	return &n.Groups[i]
 }
+
+// isMatrix reports whether each night repeats the runs of the group.
+func (g *NightGroup) isMatrix() bool { return !g.Search && g.PlanOf.IsZero() }
 
 // Worst returns the worst outcome of the runs, and [failure.NotRun] only if no run was made.
 func (g *NightGroup) Worst() failure.Outcome { return failure.Tally(g.Runs).Worst() }

@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
+	"github.com/raftcheck/raftcheck/triage/ledger"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
 )
 
@@ -23,6 +24,38 @@ func (s *Results) Upgrade() {
 	}
 	for i := range s.Plans {
 		s.Plans[i].upgrade()
+	}
+}
+
+// AddRecords gives the failures their records, if an earlier release has stored only the summaries
+// of the nights. It adds one night after the other, as today's nights do.
+func (s *Results) AddRecords() {
+	if len(s.Nights) == 0 || s.Nights[0].Records != nil {
+		return
+	}
+	for i := len(s.Nights) - 1; i >= 0; i-- {
+		n := &s.Nights[i]
+		n.Records = recordsAfter(s.Nights[i:], nil, func(f *Failure) (round ledger.Round) {
+			for j := range n.Groups {
+				readGroup(&round, f, &n.Groups[j])
+			}
+			return round
+		})
+		if i+1 < len(s.Nights) {
+			s.Nights[i+1].Records = nil
+		}
+	}
+}
+
+// readGroup adds the runs of a summary to a round, as [Results.matrixRoundOf] would.
+func readGroup(round *ledger.Round, f *Failure, g *NightGroup) {
+	switch rate, inputs := f.rateIn(g), ledger.InputsOf(g.Builds); {
+	case !f.groups[g.Group]:
+	case g.isMatrix():
+		round.AddRate(ledger.Plan, inputs, rate)
+	default:
+		round.Add(ledger.Entry{Result: failure.Shown, Runs: rate.Failed, Source: ledger.Uncounted,
+			Inputs: inputs})
 	}
 }
 
