@@ -155,3 +155,30 @@ workloads:
 		t.Errorf("got %v after %d requests, want an unknown outcome after 2", err, requests.Load())
 	}
 }
+
+func TestOnlyASuccessThatClaimsToBeJSONIsUnreadableForAFailedCondition(t *testing.T) {
+	const jsonType = "application/json; charset=utf-8"
+	for _, c := range []struct {
+		status            int
+		contentType, body string
+		want              bool
+	}{
+		{200, jsonType, `{"done":`, true},
+		{200, jsonType, `[1]`, false},
+		{200, jsonType, ``, false},
+		{200, "text/plain", `{"done":`, false},
+		{503, jsonType, `{"done":`, false},
+	} {
+		s := open(t, strings.ReplaceAll(plainFile, "{is: ok}", `{when: "{{.JSON.done}}", is: ok}`), nil)
+		addr := listen(t, func(conn net.Conn) {
+			if _, err := http.ReadRequest(bufio.NewReader(conn)); err == nil {
+				fmt.Fprintf(conn, "HTTP/1.1 %d \r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s",
+					c.status, c.contentType, len(c.body), c.body)
+			}
+		})
+		err := dial(t, s, nodeAt(s, addr)).Put(t.Context(), "k", "1")
+		if err == nil || sut.Definite(err) || sut.IsUnreadable(err) != c.want {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}

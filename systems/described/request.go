@@ -2,9 +2,11 @@ package described
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/observe/exchange"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -31,6 +33,13 @@ type response struct {
 	// accepted is the response with status 202 after which polledPath was polled, or nil.
 	accepted   *response
 	polledPath string
+}
+
+// isBrokenJSON reports whether a successful HTTP response claims to be JSON, but is not.
+func (resp response) isBrokenJSON() bool {
+	return resp.Status/100 == 2 && resp.Body != "" &&
+		strings.HasPrefix(resp.Headers["content-type"], "application/json") &&
+		!json.Valid([]byte(resp.Body))
 }
 
 // classifiedResponse is the response to one request, with the meaning that the file's rules give
@@ -141,6 +150,8 @@ func classify(s *sysfile.Spec, r *sysfile.OpSpec, data response) classifiedRespo
 	resp := classifiedResponse{response: data, rule: matched, meaning: matched.Is,
 		conditionErr: err}
 	switch {
+	case err != nil && resp.meaning == sysfile.MeansUnknown && data.isBrokenJSON():
+		resp.err = sut.Unreadable(err)
 	case err != nil && resp.meaning == sysfile.MeansUnknown:
 		resp.err = err
 	case resp.meaning == sysfile.MeansFail:
