@@ -81,10 +81,10 @@ func (b *requestBackend) maintain(ctx context.Context, n sut.Node, task string) 
 	return b.send(ctx, n, b.spec.Maintenance[task], tmpl.RequestData{}).err
 }
 
-// transfer also gives the request the store's own ID of to, if the file can list the members.
+// transfer first lists the members if the request needs the store's own ID of to.
 func (b *requestBackend) transfer(ctx context.Context, n, to sut.Node) error {
 	req := tmpl.RequestData{To: b.layout.nodeDataOf(to).Node}
-	if b.spec.Members == nil {
+	if !b.spec.TransferUsesMember() {
 		return b.send(ctx, n, b.spec.Transfer, req).err
 	}
 	list, err := membership{b.layout, b}.list(ctx, n)

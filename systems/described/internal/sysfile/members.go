@@ -150,3 +150,10 @@ type JoinSpec struct {
 func (j JoinSpec) Node() NodeSpec {
 	return NodeSpec{Entrypoint: j.Entrypoint, Args: j.Args, Env: j.Env, Files: j.Files}
 }
+
+// TransferUsesMember reports whether the request "transfer" needs the list of the members, because
+// it uses .Member or .MemberID.
+func (s *Spec) TransferUsesMember() bool {
+	return s.Members != nil && (mentions(s.Transfer.From, ".Member") ||
+		mentions(s.From.At("headers"), ".Member"))
+}
