@@ -47,7 +47,7 @@ func (c *requestCaller) callRequest(
 	case class == sysfile.MeansCompacted:
 		return nil, sut.CompactedError{Version: req.Version}
 	}
-	return templateOutcome{response: resp, meaning: class, templates: op.Templates()}, nil
+	return templateOutcome{response: &resp, meaning: class, templates: op}, nil
 }
 
 // recordLeaderHint sets c.leader from the response to a request that ended with err.
@@ -62,13 +62,14 @@ func (c *requestCaller) recordLeaderHint(resp response, err error) {
 // failedCAS returns the outcome of a cas that found an unexpected value. resp may be the response
 // to the cas itself, or to a request under "before". That request's template extracts the value.
 func failedCAS(cas *sysfile.OperationSpec, resp response) outcome {
-	o := templateOutcome{response: resp, meaning: sysfile.MeansMismatch}
+	o := templateOutcome{response: &resp, meaning: sysfile.MeansMismatch,
+		templates: &sysfile.OperationSpec{}}
 	switch {
 	case resp.valueErr != nil: // there is no value to extract
 	case resp.request == &cas.OpSpec:
-		o.templates = cas.Templates()
+		o.templates = cas
 	default:
-		o.templates = map[string]tmpl.Text{"value": resp.request.Value}
+		o.templates.Value = resp.request.Value
 	}
 	return o
 }
@@ -157,12 +158,13 @@ func parseJSON(s string) (json.RawMessage, error) {
 
 // templateOutcome is an [outcome] that extracts results from a response with the file's templates.
 type templateOutcome struct {
-	response  response
+	response  *response // shared with the elements of its list
 	meaning   sysfile.Meaning
-	templates map[string]tmpl.Text
-	// namePrefix precedes the name of a result in the keys of templates. It is "item." for an element
-	// of a list, and otherwise empty.
+	templates *sysfile.OperationSpec
+	// namePrefix precedes the name of a result. It is "item." for an element of a list, and otherwise
+	// empty.
 	namePrefix string
+	item       any // that element
 }
 
 func (o templateOutcome) positive() (bool, error) {
@@ -173,7 +175,7 @@ func (o templateOutcome) positive() (bool, error) {
 }
 
 func (o templateOutcome) has(name string) bool {
-	return o.templates[o.namePrefix+name].Template != nil
+	return o.templates.Template(o.namePrefix+name).Template != nil
 }
 
 func (o templateOutcome) result(name string) (string, error) {
@@ -183,25 +185,32 @@ func (o templateOutcome) result(name string) (string, error) {
 	if name == "value" && !o.has(name) {
 		return o.response.Body, nil
 	}
-	s, err := o.templates[o.namePrefix+name].RenderResult(o.response.ResponseData)
+	data := o.response.ResponseData
+	data.Item = o.item
+	s, err := o.templates.Template(o.namePrefix + name).RenderResult(data)
 	if err != nil {
 		return "", fmt.Errorf("find the %s in %.100q: %w", o.namePrefix+name, o.response.Body, err)
 	}
 	return s, nil
 }
 
-func (o templateOutcome) items() (all []outcome, _ error) {
-	list, err := parseResult(o, "items", func(s string) ([]any, error) {
-		list, ok := tmpl.DecodeJSON([]byte(s)).([]any)
-		if !ok {
-			return nil, tmpl.ErrMissing
-		}
-		return list, nil
-	})
-	for _, element := range list {
-		item := o
-		item.namePrefix, item.response.Item = "item.", element
-		all = append(all, item)
+func (o templateOutcome) items() (all []outcome, err error) {
+	list, ok := o.templates.Items.List(&o.response.ResponseData)
+	if !ok {
+		list, err = parseResult(o, "items", parseList)
+	}
+	all = make([]outcome, len(list))
+	for i, element := range list {
+		all[i] = templateOutcome{response: o.response, templates: o.templates, namePrefix: "item.",
+			item: element}
 	}
 	return all, err
+}
+
+func parseList(s string) ([]any, error) {
+	list, ok := tmpl.DecodeJSON([]byte(s)).([]any)
+	if !ok {
+		return nil, tmpl.ErrMissing
+	}
+	return list, nil
 }

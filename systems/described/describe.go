@@ -3,7 +3,6 @@ package described
 import (
 	"cmp"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,24 +20,13 @@ func (s *System) Alarms() sut.Alarms { return s.spec.Alarms }
 func (s *System) LogEvents() sut.LogEvents { return s.spec.Events }
 
 // OptionValues implements [sut.Tunable].
-func (s *System) OptionValues() map[string][]string {
-	all := map[string][]string{}
-	for name, values := range s.spec.Listed {
-		if len(values) > 1 {
-			all[name] = values
-		}
-	}
-	return all
-}
+func (s *System) OptionValues() map[string][]string { return s.traits.optionValues }
 
 // MaxValueBytes implements [sut.Sized].
-func (s *System) MaxValueBytes() int {
-	n, _ := s.spec.ValueLimit(s.layout.options) // New has checked it
-	return n
-}
+func (s *System) MaxValueBytes() int { return s.traits.maxValueBytes }
 
 // Without implements [sut.Conditional].
-func (s *System) Without() []string { return s.spec.ExcludedFaults(s.layout.options) }
+func (s *System) Without() []string { return s.traits.excludedFaults }
 
 // Variants implements [sut.Varied]. A variant has only the options that it changes, so that it
 // never holds the value of a secret option.
@@ -79,9 +67,6 @@ func (s *System) Abilities() []sut.Ability { return s.scope.abilities() }
 func (s *System) AtomicRanges() bool { return s.spec.Supports(sysfile.FeatureAtomicRange) }
 
 var _ sut.Described = (*System)(nil)
-
-// KeysFor implements [sut.Described].
-func (s *System) KeysFor(f sut.Feature) string { return s.spec.KeysFor(f) }
 
 // KeysForWorkload implements [sut.Described].
 func (s *System) KeysForWorkload(name string, missing []sut.Ability) string {
@@ -147,26 +132,7 @@ func (s *System) MaxNodes() int { return s.spec.MaxNodes }
 func (s *System) ElectionTimeout() time.Duration { return s.spec.ElectionTimeout }
 
 // Leaderless implements [sut.Leaderless].
-func (s *System) Leaderless() bool { return s.spec.Leaderless() }
-
-// missingIndexes returns "applied", "commit" or both, if no status in the file has that key.
-func (s *System) missingIndexes() (keys []string) {
-	var applied, commit bool
-	for _, k := range s.spec.AllKinds() {
-		if s.spec.StatusFromProgram(k) {
-			return nil // the program may report both
-		}
-		applied = applied || k.Status != nil && k.Status.Applied.Template != nil
-		commit = commit || k.Status != nil && k.Status.Commit.Template != nil
-	}
-	if !applied {
-		keys = append(keys, "applied")
-	}
-	if !commit {
-		keys = append(keys, "commit")
-	}
-	return keys
-}
+func (s *System) Leaderless() bool { return s.traits.leaderless }
 
 // Traced implements [sut.Traced].
 func (s *System) Traced() bool { return s.spec.Trace }
@@ -186,11 +152,11 @@ func (s *System) Maintenance() []string { return s.spec.Client.Maintenance }
 // Fill implements [capability.Filler].
 func (s *System) Fill(c *capability.Set) {
 	client := &s.spec.Client
-	c.API, c.MissingIndexes, c.ReadsAt = s.api, s.missingIndexes(), s.readsAt
+	c.API, c.MissingIndexes, c.ReadsAt = s.api, s.traits.missingIndexes, s.readsAt
 	c.ClientsAreProcesses = client.Processes
 	c.Program.Image = client.Program.Image
 	c.Program.Binary = s.layout.resolvePath(client.Program.Binary)
 	c.ReadsStandbys = client.ReportsAccess
 	c.FindsStandbys = client.ReportsAccess && s.spec.Serves == ""
-	c.RolesByAccess = slices.ContainsFunc(s.spec.AllKinds(), s.spec.RoleFromAccess)
+	c.RolesByAccess = s.traits.rolesByAccess
 }

@@ -35,9 +35,10 @@ type httpSender struct {
 func (c httpSender) send(
 	ctx context.Context, r outgoingRequest,
 ) (transport.Response, string, error) {
-	path, pathErr := r.Path.Render(r.data)
-	body, bodyErr := r.Body.Render(r.data)
-	headers, headersErr := c.commonHeaders.Render(r.Headers, r.data)
+	data := any(r.data) // one copy for all templates
+	path, pathErr := r.Path.Render(data)
+	body, bodyErr := r.Body.Render(data)
+	headers, headersErr := c.commonHeaders.Render(r.Headers, data)
 	if err := errors.Join(pathErr, bodyErr, headersErr); err != nil {
 		return transport.Response{}, "", renderError(err)
 	}

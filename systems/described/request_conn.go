@@ -82,20 +82,21 @@ func (c *requestConn) status(
 	if err != nil || class == sysfile.MeansFollower {
 		return sut.Status{Role: topology.Follower}, err
 	}
+	data := &resp.ResponseData
 	var p statusParser
-	leader := p.text("leader", spec.Leader, resp)
+	leader := p.text("leader", spec.Leader, data)
 	st.Leader = c.requests.layout.leaderID(leader, c.nodeData.All)
-	st.Role = p.text("role", spec.Role, resp)
+	st.Role = p.text("role", spec.Role, data)
 	if leader == "" && st.Role == "" && p.err != nil { // the node's role would be a guess
 		return st, p.err
 	}
-	st.Term = p.number("term", p.text("term", spec.Term, resp))
-	st.Commit = p.number("commit", p.text("commit", spec.Commit, resp))
-	st.Applied = p.number("applied", p.text("applied", spec.Applied, resp))
-	st.Digest = p.text("digest", spec.Digest, resp)
-	st.Version = p.text("version", spec.Version, resp)
+	st.Term = p.number("term", p.text("term", spec.Term, data))
+	st.Commit = p.number("commit", p.text("commit", spec.Commit, data))
+	st.Applied = p.number("applied", p.text("applied", spec.Applied, data))
+	st.Digest = p.text("digest", spec.Digest, data)
+	st.Version = p.text("version", spec.Version, data)
 	// An error in the members fails the status, or else the group would seem to include all voters.
-	st.Members, err = spec.Members.RenderOptional(resp)
+	st.Members, err = spec.Members.RenderOptional(data)
 	if st == (sut.Status{}) { // the response may not be a status at all
 		err = cmp.Or(p.err, err)
 	}

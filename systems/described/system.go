@@ -29,6 +29,7 @@ import (
 type System struct {
 	ref      sut.Ref // the argument of New
 	spec     *sysfile.Spec
+	traits   *traits
 	layout   *layout
 	scope    *scope
 	launcher program.Launcher
@@ -50,14 +51,20 @@ func New(ref sut.Ref) (*System, error) {
 	if err != nil {
 		return nil, err
 	}
+	return newSystem(spec, ref)
+}
+
+// newSystem is [New] for a file that has been parsed.
+func newSystem(spec *sysfile.Spec, ref sut.Ref) (*System, error) {
 	if err := spec.CheckOptions(ref.Options); err != nil {
 		return nil, err
 	}
 	l := newLayout(spec, ref)
-	if _, err := spec.ValueLimit(l.options); err != nil {
-		return nil, spec.From.At("max_value_bytes").Wrong(err)
+	t, err := newTraits(spec, l.options)
+	if err != nil {
+		return nil, err
 	}
-	s := &System{ref: ref, spec: spec, layout: l, scope: &scope{spec: spec, layout: l},
+	s := &System{ref: ref, spec: spec, traits: t, layout: l, scope: &scope{spec: spec, layout: l},
 		launcher: program.Launcher{Attached: spec.Attach != nil, Dir: l.dir}}
 	if spec.Attach != nil {
 		s.scope.choosePrefix()

@@ -41,15 +41,40 @@ type OperationSpec struct {
 	} `json:"item"`
 }
 
-// Templates returns the templates that are set, by the name of their result.
-func (o *OperationSpec) Templates() map[string]tmpl.Text {
-	all := map[string]tmpl.Text{
-		"value": o.Value, "version": o.Version, "more": o.More, "lease": o.Lease, "ttl_ms": o.TTL,
-		"session": o.Session, "items": o.Items, "item.key": o.Item.Key, "item.found": o.Item.Found,
-		"item.value": o.Item.Value, "item.version": o.Item.Version, "offset": o.Offset,
-		"item.offset": o.Item.Offset,
+// resultTemplate is the template of a result, with the name of that result.
+type resultTemplate struct {
+	name string
+	text *tmpl.Text
+}
+
+// results returns an array, which needs no allocation: it is called for each element of a list.
+func (o *OperationSpec) results() [13]resultTemplate {
+	return [...]resultTemplate{
+		{"value", &o.Value}, {"version", &o.Version}, {"more", &o.More}, {"lease", &o.Lease},
+		{"ttl_ms", &o.TTL}, {"session", &o.Session}, {"offset", &o.Offset}, {"items", &o.Items},
+		{"item.key", &o.Item.Key}, {"item.found", &o.Item.Found}, {"item.value", &o.Item.Value},
+		{"item.version", &o.Item.Version}, {"item.offset", &o.Item.Offset},
 	}
-	maps.DeleteFunc(all, func(_ string, t tmpl.Text) bool { return t.Template == nil })
+}
+
+// Template returns the template of the named result. It may be unset.
+func (o *OperationSpec) Template(name string) tmpl.Text {
+	for _, r := range o.results() {
+		if r.name == name {
+			return *r.text
+		}
+	}
+	return tmpl.Text{}
+}
+
+// templates returns the templates that are set, by the name of their result.
+func (o *OperationSpec) templates() map[string]tmpl.Text {
+	all := map[string]tmpl.Text{}
+	for _, r := range o.results() {
+		if r.text.Template != nil {
+			all[r.name] = *r.text
+		}
+	}
 	return all
 }
 
@@ -90,7 +115,7 @@ func (s *Spec) extraWrites() (all []*OpSpec) {
 func (s *Spec) resultTemplates() []tmpl.Text {
 	all := append(slices.Collect(maps.Values(s.Versions)), s.LeaderHint)
 	for _, r := range s.extraRequests() {
-		templates := r.Templates()
+		templates := r.templates()
 		delete(templates, "value")
 		all = slices.AppendSeq(all, maps.Values(templates))
 	}
@@ -250,7 +275,7 @@ func (o *OpSpec) hasRule(m Meaning) bool {
 // validate checks that the request has the templates of its operation, and no others.
 func (r extraRequest) validate(errs *Errors) {
 	errs.AddIf(r.NeedsProgram, r.From, "%s requires a client program", r.Name)
-	templates := r.Templates()
+	templates := r.templates()
 	for _, name := range r.RequiredResults {
 		errs.AddIf(templates[name].Template == nil, r.From, "want a template for %s", name)
 	}

@@ -71,10 +71,14 @@ func (p Predicate) Holds(resp ResponseData) (bool, error) {
 	if p.Template == nil {
 		return true, nil
 	}
-	var out strings.Builder
-	if err := p.Execute(&out, resp); err != nil {
-		return false, err
+	printed, ok := p.printField(&resp)
+	if !ok {
+		var out strings.Builder
+		if err := p.Execute(&out, resp); err != nil {
+			return false, err
+		}
+		printed = out.String()
 	}
-	printed := strings.TrimSpace(out.String())
+	printed = strings.TrimSpace(printed)
 	return !falseOutput.MatchString(printed) && !slices.Contains(p.falseLiterals, printed), nil
 }

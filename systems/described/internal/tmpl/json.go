@@ -50,36 +50,47 @@ func DecodeJSON(body []byte) any {
 			return nil
 		}
 	}
-	return replaceScalars(v, markZero)
+	return markZeros(v)
 }
 
-// markZero replaces the number 0 by [zero].
-func markZero(v any) any {
-	if n, ok := v.(json.Number); ok {
-		if f, err := n.Float64(); err == nil && f == 0 {
+// markZeros replaces each number 0 in decoded JSON by [zero]. It changes lists and objects in place.
+func markZeros(v any) any {
+	switch v := v.(type) {
+	case []any:
+		for i, element := range v {
+			v[i] = markZeros(element)
+		}
+	case map[string]any:
+		for name, field := range v {
+			if marked := markZeros(field); marked == zero("") {
+				v[name] = marked
+			}
+		}
+	case json.Number:
+		if f, err := v.Float64(); err == nil && f == 0 {
 			return zero("")
 		}
 	}
 	return v
 }
 
-// replaceScalars returns a copy of decoded JSON, with f applied to all but its lists and objects.
-func replaceScalars(v any, f func(any) any) any {
+// numbersAsText returns a copy of decoded JSON, with strings in place of its numbers.
+func numbersAsText(v any) any {
 	switch v := v.(type) {
 	case []any:
 		list := make([]any, len(v))
 		for i, element := range v {
-			list[i] = replaceScalars(element, f)
+			list[i] = numbersAsText(element)
 		}
 		return list
 	case map[string]any:
 		object := make(map[string]any, len(v))
 		for name, field := range v {
-			object[name] = replaceScalars(field, f)
+			object[name] = numbersAsText(field)
 		}
 		return object
 	}
-	return f(v)
+	return numberAsText(v)
 }
 
 // MarkQuotedZeros replaces each 64-bit zero in a gRPC message with [quotedZero]. In JSON, such a
@@ -107,11 +118,13 @@ func MarkQuotedZeros(message, sparse any) any {
 // .JSON.value ""}} to allow for a missing field, but that also drops the number 0, which is false.
 // So if the output is empty, the template is executed again with all numbers converted to strings.
 func (t Text) RenderResult(resp ResponseData) (string, error) {
+	if s, ok := t.printField(&resp); ok {
+		return s, nil
+	}
 	if s, err := t.Render(resp); s != "" {
 		return s, err
 	}
-	resp.JSON = replaceScalars(resp.JSON, numberAsText)
-	resp.Item = replaceScalars(resp.Item, numberAsText)
+	resp.JSON, resp.Item = numbersAsText(resp.JSON), numbersAsText(resp.Item)
 	return t.Render(resp)
 }
 
@@ -145,7 +158,9 @@ func comparison(name string) func(a, b any) (bool, error) {
 	return func(a, b any) (bool, error) {
 		_, aIsText := a.(string)
 		_, bIsText := b.(string)
-		if aIsText && bIsText && name == "eq" { // the usual case needs no template
+		_, aIsBool := a.(bool)
+		_, bIsBool := b.(bool)
+		if name == "eq" && (aIsText && bIsText || aIsBool && bIsBool) { // these need no template
 			return a == b, nil
 		}
 		operands := struct{ A, B any }{numberAsText(a), numberAsText(b)}

@@ -71,6 +71,11 @@ func (t Text) Render(data any) (string, error) {
 	if t.Template == nil {
 		return "", nil
 	}
+	if resp, ok := data.(*ResponseData); ok {
+		if s, ok := t.printField(resp); ok {
+			return s, nil
+		}
+	}
 	var buf strings.Builder
 	if err := t.Execute(&buf, data); err != nil {
 		return "", err
