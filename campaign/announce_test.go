@@ -60,7 +60,7 @@ func TestAnUntrustedRunAsks(t *testing.T) {
 	} {
 		for _, untrusted := range []bool{true, false} {
 			var said bytes.Buffer
-			p := Plan{Config: c.cfg, Options: c.opts, System: raftkv.System{}, Trusted: !untrusted}
+			p := Plan{Config: c.cfg, Options: c.opts, System: raftkv.Default(), Trusted: !untrusted}
 			err := p.Announce(t.Context(), run.Env{Stdin: strings.NewReader("y\n"), Stderr: &said})
 			if want := c.refused && untrusted; (err != nil) != want {
 				t.Errorf("%s, untrusted: %v: got %v, want a refusal: %v", c.why, untrusted, err, want)
@@ -77,7 +77,7 @@ func TestAnUntrustedRunAsks(t *testing.T) {
 func TestOwnRunIsNotAnnounced(t *testing.T) {
 	for _, trusted := range []bool{true, false} {
 		var said bytes.Buffer
-		p := Plan{Config: config.Config{Binary: "x"}, System: raftkv.System{}, Trusted: trusted,
+		p := Plan{Config: config.Config{Binary: "x"}, System: raftkv.Default(), Trusted: trusted,
 			provenance: provenance{isOwn: trusted}}
 		err := p.Announce(t.Context(), run.Env{Stderr: &said})
 		if (err == nil) != trusted || (said.Len() == 0) != trusted {
@@ -93,7 +93,7 @@ func TestEverySettingIsHarmlessOrNeedsTrust(t *testing.T) {
 		if slices.Contains(harmlessSettings, f.Name) {
 			continue
 		}
-		p, want := Plan{System: raftkv.System{}}, "marked"
+		p, want := Plan{System: raftkv.Default()}, "marked"
 		switch field := reflect.ValueOf(&p.Config).Elem().FieldByName(f.Name).Addr().Interface().(type) {
 		case *string:
 			*field = mark

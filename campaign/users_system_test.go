@@ -41,7 +41,7 @@ func TestARunWithTheUsersSystemFileNeedsNoTrustForIt(t *testing.T) {
 		{"a file inside the run", ".", func(*config.Config) {}, false},
 		{"a file elsewhere", "run", func(c *config.Config) { c.System = root + "/s.yaml" }, false},
 	} {
-		p := Plan{Config: config.Config{System: "s.yaml", SystemSpec: spec}, System: raftkv.System{}}
+		p := Plan{Config: config.Config{System: "s.yaml", SystemSpec: spec}, System: raftkv.Default()}
 		c.change(&p.Config)
 		p.hasUsersSystem = hasUsersSystem(c.dir, p.Config)
 		err := p.Announce(t.Context(), run.Env{Stdin: strings.NewReader(""), Stderr: io.Discard})

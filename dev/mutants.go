@@ -64,5 +64,5 @@ func buildMutant(ctx context.Context, name, runtime string) (string, error) {
 	if runtime == "" {
 		runtime, _ = provision.ChooseRuntime(ctx, nil, slog.New(slog.DiscardHandler))
 	}
-	return provision.Compile(ctx, runtime, raftkv.System{}.MainPackage(), overlay)
+	return provision.Compile(ctx, runtime, raftkv.Default().MainPackage(), overlay)
 }

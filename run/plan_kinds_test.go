@@ -17,7 +17,7 @@ func (behindGateway) Kinds() []sut.Kind {
 }
 
 func TestGroupLeavesOutFaultsThatCannotHitItsTarget(t *testing.T) {
-	s := Spec{Config: config.Default(), System: behindGateway{}}
+	s := Spec{Config: config.Default(), System: behindGateway{raftkv.Default()}}
 	s.Config.Faults = []string{"default:target=one-gw", "membership-remove:target=one-gw"}
 	var err error
 	if s.Faults, err = (nemesis.Catalog{}).Select(s.Config.Faults, 5); err != nil {

@@ -16,7 +16,7 @@ func (slowStore) ElectionTimeout() time.Duration { return 20 * time.Second }
 func TestRunsOfASlowStoreTakeASmallShareOfTheBudget(t *testing.T) {
 	for budget, mostScenarios := range map[time.Duration]int{12 * time.Minute: 1, time.Hour: 2} {
 		s, scenarios := testSpace(), Scenarios{}
-		s.System, s.Options, s.Budget = slowStore{}, Options{}, budget
+		s.System, s.Options, s.Budget = slowStore{raftkv.Default()}, Options{}, budget
 		s.Base.Paced = true
 		runs := generateRuns(t, s, 100)
 		for range 20 {

@@ -19,7 +19,8 @@ func (layered) Kinds() []sut.Kind {
 
 func TestSearchHitsEveryKindOfNode(t *testing.T) {
 	s := testSpace()
-	s.System, s.Base.Nodes, s.Base.UpgradeTo, s.Fixed = layered{}, 3, "next", fixing("nodes")
+	s.System = layered{raftkv.Default()}
+	s.Base.Nodes, s.Base.UpgradeTo, s.Fixed = 3, "next", fixing("nodes")
 	seen := map[string]bool{}
 	var scenarios Scenarios
 	for n := range 60 {

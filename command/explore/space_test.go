@@ -23,7 +23,7 @@ func testSpace() Space {
 	base.Seed = 7
 	return Space{Base: base, Faults: nemesis.Catalog{}.Faults(),
 		Workloads: []string{"register", "set"},
-		System:    raftkv.System{}, Options: Options{quick: map[string]string{"args": "--fast"}}}
+		System:    raftkv.Default(), Options: Options{quick: map[string]string{"args": "--fast"}}}
 }
 
 func fixing(settings ...string) func(string) bool {

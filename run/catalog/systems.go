@@ -36,8 +36,7 @@ func (c Catalog) Systems() []System { return append(builtinSystems(), c.systems.
 
 func builtinSystems() []System {
 	return []System{
-		{raftkv.System{}.Name(), "raftnode, raftcheck's built-in store; option: " + raftkv.Options,
-			openRaftKV},
+		{raftkv.Name, "raftnode, raftcheck's built-in store; option: " + raftkv.Options, openRaftKV},
 		{etcd.Name, "etcd 3.4 and later, over its JSON gateway; options: " + etcd.Options, openEtcd},
 		{nats.Name, "NATS JetStream's key-value store; options: " + nats.Options, openNATS},
 		{"raftexample", "etcd's teaching example, which makes no guarantees and is expected to fail",

@@ -15,72 +15,65 @@ import (
 const Options = "timeouts=normal|short, lease_reads=false|true, snapshot_entries=N, keep_tail=N, " +
 	"segment_bytes=N, args=FLAGS (extra flags for raftnode)"
 
-// New returns the system with some [Options].
-func New(options map[string]string) (System, error) {
-	s := System{client: newClient(),
-		snapshotEntries: options["snapshot_entries"], keepTail: options["keep_tail"]}
+// checkOptions returns an error for an unknown option, or for a value that makes no sense.
+func checkOptions(options map[string]string) error {
+	choices := map[string][]string{"timeouts": {"normal", "short"}, "lease_reads": {"false", "true"}}
 	for _, name := range slices.Sorted(maps.Keys(options)) {
-		if name == "args" {
-			continue
+		switch value := options[name]; name {
+		case "args":
+		case "timeouts", "lease_reads":
+			if !slices.Contains(choices[name], value) {
+				return fmt.Errorf("option %s=%s of raftkv: want %s", name, value,
+					strings.Join(choices[name], " or "))
+			}
+		case "snapshot_entries", "keep_tail", "segment_bytes":
+			if _, err := strconv.ParseUint(value, 10, 63); err != nil {
+				return fmt.Errorf("option %s=%s of raftkv: want a number", name, value)
+			}
+		default:
+			return fmt.Errorf("the system raftkv has no option %q: it has %s", name, Options)
 		}
-		flags, err := flagsOf(name, options[name])
-		if err != nil {
-			return s, err
-		}
-		s.args += flags + " "
 	}
-	s.args += options["args"] // the user's flags come last, so that they take precedence
-	return s, nil
+	return nil
 }
 
-// flagsOf returns the flags of raftnode for an option.
-func flagsOf(name, value string) (string, error) {
-	var choices map[string]string
-	switch name {
-	case "timeouts":
-		choices = map[string]string{"normal": "", "short": "--heartbeat=10ms --election-timeout=50ms"}
-	case "lease_reads":
-		// The drift limit is larger than real clocks need, so that nodes which ignore it are found.
-		choices = map[string]string{"false": "", "true": "--lease-reads --max-drift-ppm=50000"}
-	case "snapshot_entries", "keep_tail", "segment_bytes":
-		if _, err := strconv.ParseUint(value, 10, 63); err != nil {
-			return "", fmt.Errorf("option %s=%s of raftkv: want a number", name, value)
-		}
-		return "--" + strings.ReplaceAll(name, "_", "-") + "=" + value, nil
-	default:
-		return "", fmt.Errorf("the system raftkv has no option %q: it has %s", name, Options)
-	}
-	flags, ok := choices[value]
-	if !ok {
-		return "", fmt.Errorf("option %s=%s of raftkv: want %s", name, value,
-			strings.Join(slices.Sorted(maps.Keys(choices)), " or "))
-	}
-	return flags, nil
+// Command implements [sut.System]. The user's flags come last, so that they take precedence.
+func (s System) Command(self sut.Node, all []sut.Node) sut.Command {
+	c := s.System.Command(self, all)
+	c.Args = append(c.Args, s.args...)
+	return c
 }
 
-// OptionValues implements [sut.Tunable]. Some runs take snapshots rarely, so that nodes restart
-// from a long log. Others use large log files, so that a full disk affects snapshots before the
-// log.
-func (System) OptionValues() map[string][]string {
-	// The result has eight values, so each rare value is chosen in one run of eight.
-	weighted := func(usual string, rare ...string) []string {
-		return append(slices.Repeat([]string{usual}, 8-len(rare)), rare...)
-	}
-	return map[string][]string{
-		"lease_reads":      weighted("false", "true"),
-		"snapshot_entries": {snapshotEntries, snapshotEntries, "1000", "10000"},
-		"segment_bytes":    weighted(segmentBytes, "1048576"),
-	}
+// Joining implements [sut.Membership].
+func (s System) Joining(self sut.Node, members, all []sut.Node) sut.Joining {
+	j := s.System.Joining(self, members, all)
+	j.Args = append(j.Args, s.args...)
+	return j
 }
 
-// Quick implements [sut.Quick]. It keeps what the user has set.
-func (s System) Quick() map[string]string {
-	return map[string]string{"timeouts": "short",
-		"snapshot_entries": cmp.Or(s.snapshotEntries, "20"), "keep_tail": cmp.Or(s.keepTail, "5")}
+// Without implements [sut.Conditional].
+func (s System) Without() []string { return s.without }
+
+// Quick implements [sut.Quick].
+func (s System) Quick() map[string]string { return s.quick }
+
+// excludedFaults returns the faults that the file leaves out. The flag for lease reads counts like
+// the option.
+func (s System) excludedFaults() []string {
+	if slices.ContainsFunc(s.args, func(arg string) bool {
+		arg = strings.TrimLeft(arg, "-")
+		return arg == "lease-reads" || arg == "lease-reads=true"
+	}) {
+		s.System, _ = openFile(map[string]string{"lease_reads": "true"}) // the option is valid
+	}
+	return s.System.Without()
 }
 
-// Variants implements [sut.Varied]. It returns nil, since [System.OptionValues] has all settings.
-func (System) Variants() []sut.Variant { return nil }
-
-// MaxValueBytes implements [sut.Sized].
-func (System) MaxValueBytes() int { return 1 << 20 }
+// quickOptions returns the quick options of the file, but keeps the sizes that are among options.
+func (s System) quickOptions(options map[string]string) map[string]string {
+	quick := maps.Clone(s.System.Quick())
+	for _, name := range []string{"snapshot_entries", "keep_tail"} {
+		quick[name] = cmp.Or(options[name], quick[name])
+	}
+	return quick
+}

@@ -1,14 +1,18 @@
 package raftkv
 
 import (
-	"io"
-	"net/http"
+	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// The lengths of sessions, and a response to an increment.
+const (
+	sessionRequests, shortSessionRequests = 20, 2
+	incremented                           = `{"version":5,"value":"12"}`
 )
 
 func TestASessionIsClosedTwiceAndReplaced(t *testing.T) {
@@ -28,7 +32,7 @@ func TestASessionIsClosedTwiceAndReplaced(t *testing.T) {
 
 func TestEachViewKeepsItsOwnIdentity(t *testing.T) {
 	conn, asked := script(t, map[string]string{
-		"/v1/session/open": `{"session":7}`, "/v1/increment": `{"version":5,"value":"12"}`,
+		"/v1/session/open": `{"session":7}`, "/v1/increment": incremented,
 	})
 	for range 2 {
 		view, err := conn.Once(t.Context())
@@ -51,11 +55,11 @@ func TestEachViewKeepsItsOwnIdentity(t *testing.T) {
 }
 
 func TestALastingRequestIsSentAgainByAnotherConnection(t *testing.T) {
-	answers := map[string]string{"/v1/session/open": `{"session":8}`, "/v1/increment": `{"value":"1"}`}
+	answers := map[string]string{"/v1/session/open": `{"session":7}`, "/v1/increment": incremented}
 	conn, asked := script(t, answers)
 	other, askedOther := script(t, answers)
 	var request string
-	for range cachedResponses + 1 {
+	for range shortSessionRequests + 1 {
 		view, name, err := conn.Lasting(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -67,9 +71,8 @@ func TestALastingRequestIsSentAgainByAnotherConnection(t *testing.T) {
 			request = name
 		}
 	}
-	if (*asked)[cachedResponses+1] != (*asked)[0] {
-		t.Errorf("got %s after %d requests, want a new session", (*asked)[cachedResponses+1],
-			cachedResponses)
+	if (*asked)[len(*asked)-2] != (*asked)[0] {
+		t.Errorf("sent %q, want a new session for the last request", *asked)
 	}
 	view, err := other.Repeat(request)
 	if err != nil {
@@ -78,61 +81,44 @@ func TestALastingRequestIsSentAgainByAnotherConnection(t *testing.T) {
 	if _, err := view.(sut.Incrementer).Increment(t.Context(), "c", 1); err != nil {
 		t.Fatal(err)
 	}
-	want := []string{`/v1/increment {"ack":0,"delta":1,"key":"c","seq":1,"session":8}`}
+	want := []string{`/v1/increment {"ack":0,"delta":1,"key":"c","seq":1,"session":7}`}
 	if diff := cmp.Diff(want, *askedOther); diff != "" || (*asked)[1] != want[0] {
 		t.Errorf("got %s first, and then %s", (*asked)[1], diff)
 	}
 }
 
-// TestSomeSessionRequestsAreConcurrent uses a node that answers the first request only when it has
-// received the second.
-func TestSomeSessionRequestsAreConcurrent(t *testing.T) {
-	along := make(chan string, 1)
-	conn := serve(t, func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case "/v1/delete":
-			body, err := io.ReadAll(r.Body)
-			if err != nil {
-				t.Error(err)
+func TestSomeSessionRequestsAreOutOfOrder(t *testing.T) {
+	for session, want := range map[string][]string{"7": {"1", "2"}, "8": {"20", "19"}} {
+		conn, asked := script(t, map[string]string{
+			"/v1/session/open": `{"session":` + session + `}`, "/v1/increment": incremented,
+		})
+		for i, seq := range want {
+			view, _, err := conn.Lasting(t.Context())
+			if err == nil {
+				_, err = view.(sut.Incrementer).Increment(t.Context(), "c", 1)
 			}
-			along <- string(body)
-		case "/v1/increment":
-			answering(200, `{"value":"12"}`)(w, r)
-		default:
-			answering(200, `{"session":7}`)(w, r)
+			if err != nil || !strings.Contains((*asked)[i+1], `"seq":`+seq+",") {
+				t.Fatalf("sent %q, want the numbers %s; error: %v", *asked, want, err)
+			}
 		}
-	})
-	for range companionEvery {
-		view, err := conn.Once(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := view.(sut.Incrementer).Increment(t.Context(), "c", 1); err != nil {
-			t.Fatal(err)
-		}
-	}
-	select {
-	case got := <-along:
-		if want := `{"ack":3,"key":"nothing","seq":4,"session":7}`; got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
-	case <-time.After(time.Minute):
-		t.Error("no request went along")
 	}
 }
 
 func TestHalfOfTheLastingSessionsAreClosedSoon(t *testing.T) {
-	for session, want := range map[string]int{"7": 4, "8": 1} { // open, close twice, open
-		conn, asked := script(t, map[string]string{
-			"/v1/session/open": `{"session":` + session + `}`, "/v1/session/close": `{"ok":true}`,
-		})
-		for range shortSessionRequests + 1 {
-			if _, _, err := conn.Lasting(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+	conn, asked := script(t, map[string]string{
+		"/v1/session/open": `{"session":7}`, "/v1/session/close": `{"ok":true}`,
+	})
+	var opened []int // before which requests
+	for i := range 2*(sessionRequests+shortSessionRequests) + 1 {
+		*asked = nil
+		if _, _, err := conn.Lasting(t.Context()); err != nil {
+			t.Fatal(err)
 		}
-		if len(*asked) != want {
-			t.Errorf("session %s: sent %q, want %d requests", session, *asked, want)
+		if len(*asked) > 0 {
+			opened = append(opened, i)
 		}
+	}
+	if diff := cmp.Diff([]int{0, 2, 22, 24, 44}, opened); diff != "" {
+		t.Error(diff)
 	}
 }

@@ -8,7 +8,8 @@ out=bin/outages/$1
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/failed"
-sed '/^trace: true/d; /^binary:/d; s/--trace-entries/--no-trace/' examples/raftnode.yaml >"$work/system.yaml"
+sed '/^trace: true/d; /^binary:/d; s/--trace-entries/--no-trace/
+	s/--heartbeat=10ms/--heartbeat=40ms/; s/--election-timeout=50ms/--election-timeout=200ms/' examples/raftnode.yaml >"$work/system.yaml"
 binary=$(bin/raftcheck-dev mutants build "$1" --runtime local)
 
 failed=0
@@ -22,7 +23,7 @@ for seed in $(seq 5 44); do
 	code=0
 	bin/raftcheck test --system "$work/system.yaml" --binary "$binary" --runtime local --nodes 3 \
 		--system-option snapshot_entries=20 --system-option keep_tail=5 \
-		--system-option election_timeout=200ms --system-option heartbeat=40ms \
+		--system-option timeouts=short \
 		--workload register --rate 60 --concurrency 6 --time-limit 23s --crash-states none \
 		--faults $faults --fault-interval $interval --fault-duration $duration --seed "$seed" \
 		--availability-limit 3s --recovery-limit 3s --runs-dir "$work/runs" --quiet >/dev/null || code=$?

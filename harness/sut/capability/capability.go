@@ -14,7 +14,7 @@ import (
 // Set holds the values that a system reports through the optional interfaces of package sut, which
 // document the values. The zero Set is that of a system with none of these interfaces.
 type Set struct {
-	Described    bool // a file describes the system
+	Described    bool // a file describes the system, so that advice may name its keys
 	Traced       bool
 	Leaderless   bool
 	OnlyLeader   bool // only the leader serves clients
@@ -118,6 +118,7 @@ func Of(s sut.System) Set {
 	}
 	c.MemberList, _ = s.(sut.Membership)
 	c.JointChange = c.Membership != nil && sut.Offers[sut.Membership](s, sut.FeatureJointChange)
+	c.described, c.Described = s.(sut.Described)
 	if filler, ok := s.(Filler); ok {
 		filler.Fill(&c)
 	}
@@ -130,7 +131,6 @@ func Of(s sut.System) Set {
 	if sut.CanTransfer(s) {
 		c.Transferring = s.(sut.Transferring)
 	}
-	c.described, c.Described = s.(sut.Described)
 	c.limited, _ = s.(sut.Limited)
 	c.sourced, _ = s.(sut.Sourced)
 	c.varied, _ = s.(sut.Varied)

@@ -22,7 +22,7 @@ func generateWith(k Cluster, seed int) []nemesis.Step {
 
 func TestEachStepIsPossible(t *testing.T) {
 	for seed := range 280 {
-		k := Cluster{Nodes: 1 + seed%7, System: raftkv.System{}, HasFault: anyFault,
+		k := Cluster{Nodes: 1 + seed%7, System: raftkv.Default(), HasFault: anyFault,
 			CanUpgrade: seed%2 == 0}
 		steps, did, at, upgraded := generateWith(k, seed), map[string]int{}, time.Second, false
 		for _, s := range steps {
@@ -45,8 +45,8 @@ func TestEachStepIsPossible(t *testing.T) {
 
 func TestAClusterWithoutStepsIsOnlyUpgraded(t *testing.T) {
 	for _, k := range []Cluster{
-		{Nodes: 3, System: struct{ sut.System }{raftkv.System{}}, HasFault: anyFault},
-		{Nodes: 3, System: raftkv.System{}, HasFault: func(string) bool { return false }},
+		{Nodes: 3, System: struct{ sut.System }{raftkv.Default()}, HasFault: anyFault},
+		{Nodes: 3, System: raftkv.Default(), HasFault: func(string) bool { return false }},
 	} {
 		if got := generateWith(k, 1); got != nil {
 			t.Errorf("got %v, want no walk", got)

@@ -8,7 +8,7 @@ import (
 
 // Most templates of a response only name one of its fields, and those of a list are executed for
 // each element. This file finds such a field without package template, which takes many times
-// longer. Whatever it does not find is left to that package, so it changes no result and no error.
+// longer. Whatever it does not find is left to that package, which also reports all errors.
 
 // onlyCommand returns the words of the only command in t, or nil if t has anything else.
 func (t Text) onlyCommand() []syntax.Node {

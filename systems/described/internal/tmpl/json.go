@@ -53,7 +53,7 @@ func DecodeJSON(body []byte) any {
 	return markZeros(v)
 }
 
-// markZeros replaces each number 0 in decoded JSON by [zero]. It changes lists and objects in place.
+// markZeros replaces each number 0 in decoded JSON by [zero], in place.
 func markZeros(v any) any {
 	switch v := v.(type) {
 	case []any:

@@ -3,6 +3,7 @@ package raftkv
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -14,25 +15,92 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
+	"github.com/raftcheck/raftcheck/systems/described"
 )
 
-// serve starts a node that answers every request with handler.
-func serve(t *testing.T, handler http.HandlerFunc) *Conn {
+// client has the methods of a connection that the tests use.
+type client interface {
+	sut.Conn
+	sut.KV
+	sut.Deleter
+	sut.Appender
+	sut.Incrementer
+	sut.Ranger
+	sut.Pager
+	sut.Transactor
+	sut.Retrier
+	sut.Repeater
+	sut.StaleReader
+	Leader() sut.NodeID
+}
+
+// systemAt returns the system of the embedded file, with its only node at addr.
+func systemAt(t testing.TB, addr netip.AddrPort) (sut.System, sut.Node) {
 	t.Helper()
-	s := httptest.NewServer(handler)
-	t.Cleanup(s.Close)
-	c := System{}.conn(sut.Node{ID: "n1", Addr: netip.MustParseAddr("127.0.0.1")})
-	t.Cleanup(func() { _ = c.Close() })
-	c.base = s.URL
-	return c
+	text := strings.Replace(file, "\nport: 7000\n", fmt.Sprintf("\nport: %d\n", addr.Port()), 1)
+	s, err := described.New(sut.Ref{Name: Name, Spec: text})
+	if err != nil || text == file {
+		t.Fatalf("change the port in the file: %v", err)
+	}
+	t.Cleanup(s.CloseIdle)
+	n := sut.Node{ID: "n1", Addr: addr.Addr()}
+	s.Acquaint([]sut.Node{n})
+	return s, n
+}
+
+// listen starts a node that answers every request with handler.
+func listen(t testing.TB, handler http.HandlerFunc) netip.AddrPort {
+	t.Helper()
+	server := httptest.NewServer(handler)
+	t.Cleanup(server.Close)
+	return netip.MustParseAddrPort(server.Listener.Addr().String())
+}
+
+func dial(t testing.TB, addr netip.AddrPort) client {
+	t.Helper()
+	s, n := systemAt(t, addr)
+	conn, err := s.Dial(t.Context(), n)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	return conn.(client)
+}
+
+// serve returns a client of a node that answers every request with handler.
+func serve(t testing.TB, handler http.HandlerFunc) client {
+	t.Helper()
+	return dial(t, listen(t, handler))
 }
 
 func answering(status int, body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
 		_, _ = w.Write([]byte(body))
+	}
+}
+
+// operations returns a function for each kind of request that clients send.
+func operations(ctx context.Context) map[string]func(client) error {
+	errOf := func(_ any, err error) error { return err }
+	return map[string]func(client) error{
+		"get":       func(c client) error { return errOf(c.Get(ctx, "k")) },
+		"get_stale": func(c client) error { return errOf(c.GetStale(ctx, "k")) },
+		"put":       func(c client) error { return c.Put(ctx, "k", "1") },
+		"cas":       func(c client) error { return errOf(c.CAS(ctx, "k", "1", "2")) },
+		"delete":    func(c client) error { return errOf(c.Delete(ctx, "k")) },
+		"append":    func(c client) error { return c.Append(ctx, "k", "1") },
+		"increment": func(c client) error { return errOf(c.Increment(ctx, "k", 1)) },
+		"range":     func(c client) error { return errOf(c.Range(ctx, "k")) },
+		"page":      func(c client) error { return errOf(c.Pages(ctx, "k", 2)) },
+		"session":   func(c client) error { return errOf(c.Once(ctx)) },
+		"txn": func(c client) error {
+			return errOf(c.Txn(ctx, sut.Txn{Then: []sut.Step{{Do: sut.StepPut, Key: "k", Value: "1"}}}))
+		},
 	}
 }
 
@@ -56,19 +124,38 @@ func TestErrorIsDefiniteOnlyIfNodeSaysSo(t *testing.T) {
 		{"the node does not say", answering(503, `{"error":"?","code":"x"}`), false},
 		{"an error without our body", answering(500, `oops`), false},
 		{"a foreign body that claims to be definite", answering(502, `{"definite":true}`), false},
+		{"a claim that is not a boolean", answering(503, `{"code":"x","definite":"no"}`), false},
+		{"a body that is a list", answering(503, `[true]`), false},
 		{"an answer that is cut short", answering(200, `{"version":`), false},
 		{"the connection is closed", hangUp, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			conn := serve(t, c.handler)
-			err := conn.Put(t.Context(), "k", "1")
-			if err == nil {
-				t.Fatal("no error")
-			}
-			if sut.Definite(err) != c.definite {
-				t.Errorf("definite %v, want %v: %v", sut.Definite(err), c.definite, err)
+			for name, send := range operations(t.Context()) {
+				if err := send(conn); err == nil || sut.Definite(err) != c.definite {
+					t.Errorf("%s: got %v, want an error with definite=%v", name, err, c.definite)
+				}
 			}
 		})
+	}
+}
+
+func TestASuccessThatIsNotJSONIsReported(t *testing.T) {
+	conn := serve(t, answering(200, `{"version":`))
+	for name, send := range operations(t.Context()) {
+		if err := send(conn); !sut.IsUnreadable(err) {
+			t.Errorf("%s: got %v, want an unreadable response", name, err)
+		}
+	}
+}
+
+// Regression files and known issues name an outage by the words of its refusals.
+func TestARefusalIsNamedByItsMessage(t *testing.T) {
+	conn := serve(t, answering(429,
+		`{"error":"too much is in flight","code":"overloaded","definite":true}`))
+	err := conn.Put(t.Context(), "k", "1")
+	if got := cause.StableRefusal(fmt.Sprint(err), nil); got != "too much is in flight" {
+		t.Errorf("got %q for %v", got, err)
 	}
 }
 
@@ -99,7 +186,7 @@ func TestSomeRequestsSayHowLongTheNodeMayTake(t *testing.T) {
 		if req.Timeout > 0 {
 			limited++
 		}
-		answering(http.StatusOK, `{}`)(w, r)
+		answering(http.StatusOK, `{"version":1}`)(w, r)
 	})
 	for range 10 {
 		if err := conn.Put(t.Context(), "k", "1"); err != nil {
@@ -112,8 +199,7 @@ func TestSomeRequestsSayHowLongTheNodeMayTake(t *testing.T) {
 }
 
 func TestARefusedConnectionIsDefinite(t *testing.T) {
-	c := System{}.conn(sut.Node{ID: "n1", Addr: netip.MustParseAddr("127.0.0.1")})
-	c.base = "http://" + testenv.ReservePort(t).String()
+	c := dial(t, testenv.ReservePort(t))
 	if err := c.Put(t.Context(), "k", "1"); !sut.Definite(err) {
 		t.Errorf("got %v", err)
 	}
@@ -136,6 +222,22 @@ func TestNothingIsEverSentTwice(t *testing.T) {
 	}
 	if n := requests.Load(); n != 2 {
 		t.Errorf("the node saw %d requests of 2 operations", n)
+	}
+}
+
+func TestRequestsShareAConnection(t *testing.T) {
+	var clientAddrs []string
+	conn := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		clientAddrs = append(clientAddrs, r.RemoteAddr)
+		answering(200, `{"version":1}`)(w, r)
+	})
+	for range 6 {
+		if err := conn.Put(t.Context(), "k", "1"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := len(slices.Compact(clientAddrs)); n != 1 {
+		t.Errorf("%d connections for 6 requests in a row", n)
 	}
 }
 
@@ -176,27 +278,8 @@ func TestResponsesAreUnderstood(t *testing.T) {
 	}
 }
 
-func TestFurtherFlagsOfTheNodeComeLastAndWin(t *testing.T) {
-	s, err := New(map[string]string{"args": "--snapshot-entries 9 --lease-reads"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	command := s.Command(sut.Node{ID: "n1"}, nil)
-	args := command.Args
-	want := []string{"--snapshot-entries", "9", "--lease-reads"}
-	if !slices.Equal(args[len(args)-3:], want) {
-		t.Errorf("started with %v", args)
-	}
-	// Nodes of earlier releases reject unknown flags.
-	if command.Env["RAFTNODE_SEGMENT_BYTES"] == "" || slices.Contains(args, "--segment-bytes") {
-		t.Errorf("the segment size is set by %v and %v", command.Env, args)
-	}
-	if command.Env["RAFTCHECK_TRACE_PADDING"] != "count" {
-		t.Errorf("%v does not ask for the short form of the trace", command.Env)
-	}
-}
-
 func TestSomeReadsGoThroughTheLog(t *testing.T) {
+	const logReadEvery = 11
 	modes := map[string]int{}
 	conn := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		var req struct{ Mode string }
@@ -204,7 +287,7 @@ func TestSomeReadsGoThroughTheLog(t *testing.T) {
 			t.Error(err)
 		}
 		modes[req.Mode]++
-		answering(200, `{"found":true,"value":"1"}`)(w, r)
+		answering(200, `{"found":true,"value":"1","version":1}`)(w, r)
 	})
 	for range 2 * logReadEvery {
 		if _, err := conn.Get(t.Context(), "k"); err != nil {
