@@ -1,8 +1,8 @@
 // Package run executes one test run: it starts a cluster, lets clients work while it injects
 // faults, heals everything, and checks what the clients saw. [Do] takes a run through three steps:
 //
-//	Request ─► Prepare ─► Order ─► Record ─► the run's directory ─► Judge ─► Result
-//	                                  └────► Events ─► Prepared.Receive ─► Watch
+//	Request -> Prepare -> Order -> Record -> the run's directory -> Judge -> Result
+//	                                 `-----> Events -> Prepared.Receive -> Watch
 //
 // An [Order] and an [Event] are data, so [Record] may run in another process than the other steps.
 package run

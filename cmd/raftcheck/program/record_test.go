@@ -26,6 +26,9 @@ import (
 // process that gets only the JSON of the order. The test is in this package because the runtime
 // local starts the program of the child again, as its agents and clients.
 func TestARunCanBeRecordedInAnotherProcess(t *testing.T) {
+	if testing.Short() {
+		t.Skip("with -short, the script concurrency.txt stands for all commands")
+	}
 	t.Parallel()
 	for name, c := range map[string]struct {
 		set  func(*config.Config)
@@ -44,8 +47,8 @@ func TestARunCanBeRecordedInAnotherProcess(t *testing.T) {
 			cfg.Runtime, cfg.Workload, cfg.Store, cfg.Seed = "fake", "register", t.TempDir(), 4
 			cfg.Nodes, cfg.Rate, cfg.Faults = 3, 30, []string{"partition-leader", "kill"}
 			c.set(&cfg)
-			if testing.Short() || cfg.Runtime == "local" && (runtime.GOOS != "linux" || os.Geteuid() != 0) {
-				t.Skip("it is not short, and the runtime local needs Linux and root")
+			if cfg.Runtime == "local" && (runtime.GOOS != "linux" || os.Geteuid() != 0) {
+				t.Skip("needs Linux and root, for the runtime local")
 			}
 			request := func() run.Request {
 				q, err := run.Env{}.Request(run.Plan{Config: cfg})
@@ -65,6 +68,9 @@ func TestARunCanBeRecordedInAnotherProcess(t *testing.T) {
 			if whole.Outcome() != c.want || split.Failure != nil {
 				t.Fatalf("got %v and the errors %v and %v, want %v", whole.Outcome(), whole.Failure,
 					split.Failure, c.want)
+			}
+			if cfg.Fake == "local-reads" && whole.EndedBy.IsZero() {
+				t.Error("the stale reads did not end the run early")
 			}
 			summary := func(res run.Result) []any {
 				evidence := res.Evidence()
