@@ -18,11 +18,11 @@ import (
 	"github.com/raftcheck/raftcheck/run/internal/reference"
 )
 
-// The reasons for which a run gets no reference runs. The exported ones are for
+// The reasons for which a run gets no reference runs. The exported one is for
 // [Options.NoReference].
 const (
 	ReferenceShareIsUsed api.Reason = "reference runs had used up their share of the search"
-	NeedsNoReference     api.Reason = "the failure needs none"
+	needsNoReference     api.Reason = "the failure needs none"
 	severalClients       api.Reason = "the run had several clients"
 	endedEarly           api.Reason = "a failure ended the run early"
 )
@@ -35,7 +35,7 @@ func (r *activeRun) whyNoReference() api.Reason {
 	case !r.ending.EndedBy.IsZero():
 		return endedEarly
 	case r.Skips.Reference:
-		return NeedsNoReference
+		return needsNoReference
 	}
 	return r.NoReference
 }

@@ -60,6 +60,7 @@ func (f *FollowUp) job(p run.Plan, count func(Run)) *campaign.Job {
 		f.fail(err)
 		return nil
 	}
+	q.Follow(f.saved.Target)
 	ended := func(res run.Result) {
 		r := Run{res, q.Plan()}
 		switch {

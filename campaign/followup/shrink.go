@@ -105,9 +105,7 @@ func (s *storySearch) next() *campaign.Job {
 		return nil
 	}
 	q.IsTrial, q.LastRead = true, s.saved.Target.Name.Message
-	if !slices.Contains(s.saved.Target.Checkers, api.SameAsReference) {
-		q.NoReference = run.NeedsNoReference
-	}
+	q.Follow(s.saved.Target)
 	ended := func(res run.Result) {
 		s.recordTrial(trial, res)
 		if s.isFirstWithOtherFailure(res) {

@@ -24,16 +24,17 @@ func oddRuns() []oddity {
 		}
 		return o
 	}
-	noReference := func(why api.Reason) oddity {
-		return oddity{trait: trait{name: string(why)}, reasons: []string{string(why)},
-			endsReference: true, configure: func(_ *config.Config, q *run.Request) { q.NoReference = why }}
-	}
 	return []oddity{
 		{trait: trait{name: "several clients"}, endsReference: true,
 			reasons: []string{"the run had several clients",
 				"no accepted write was compared with a reference run"},
 			configure: func(c *config.Config, _ *run.Request) { c.Concurrency = "3" }},
-		noReference(run.ReferenceShareIsUsed), noReference(run.NeedsNoReference),
+		{trait: trait{name: "a search has no time for reference runs"}, endsReference: true,
+			reasons:   []string{string(run.ReferenceShareIsUsed)},
+			configure: func(_ *config.Config, q *run.Request) { q.NoReference = run.ReferenceShareIsUsed }},
+		{trait: trait{name: "a replay skips the reference run"}, endsReference: true,
+			reasons:   []string{"the failure needs none"},
+			configure: func(_ *config.Config, q *run.Request) { q.Skips.Reference = true }},
 		{trait: trait{name: "no partition"}, reasons: []string{"followers may forward it"},
 			plan: strings.NewReplacer("partition-majority", "kill, target: n3", "partition-leader",
 				"kill, target: leader").Replace(shopPlan)},

@@ -97,7 +97,7 @@ func checkUntilEarlyEnd(ctx context.Context, in *Input, c Checker) Result {
 	return runChecker(ctx, &Input{History: h, Promises: in.Promises, Dir: in.Dir}, c)
 }
 
-// discardIfInconclusive adjusts the result of a run that stopped for a reason. In such a run the store
+// discardIfInconclusive adjusts the result of a run that was stopped. In such a run the store
 // had no time to recover and pending operations were cancelled, so liveness and conduct results
 // become Unknown. It keeps safety results, crashes that the history records, and a failure that had
 // already ended the run early. It does not keep a crash that appears only in a log: that crash may
