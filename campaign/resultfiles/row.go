@@ -16,19 +16,16 @@ import (
 	"github.com/raftcheck/raftcheck/triage/night"
 )
 
-// FillRow writes the result of a run into the row of that run, and returns [run.Result.Evidence].
-// out is the directory of the page that shows the row. issues are those of the run's request. Call
-// it once for each run, since they count their runs.
-func FillRow(
-	row *night.Run, res run.Result, out string, issues knownissue.Issues,
-) failure.Run {
+// FillRow writes the result of a run into the row of that run. out is the directory of the page
+// that shows the row. issues are those of the run's request. Call it once for each run, since they
+// count their runs.
+func FillRow(row *night.Run, res run.Result, out string, issues knownissue.Issues) {
 	row.Took, row.Dir, row.Cut = res.Took, res.Dir, res.Cut
 	if res.Report != nil {
 		suitereport.Tell(row, res.Report)
 		row.Link = RelativeLink(out, res.Dir)
 	}
-	evidence := res.Evidence()
-	fillOutcome(row, evidence, issues)
+	fillOutcome(row, res.Evidence(), issues)
 	// Only res has the error if the report could not be saved, or shows a known issue instead.
 	notInReport := res.Report == nil ||
 		row.Outcome == failure.Failed && runreport.OutcomeOf(res.Report) != failure.Failed
@@ -40,7 +37,6 @@ func FillRow(
 		}
 		row.Fail(why...)
 	}
-	return evidence
 }
 
 // RefillRow is [FillRow] for a saved row and its saved report. It applies the issues again, since

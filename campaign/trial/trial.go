@@ -67,10 +67,8 @@ type Run struct {
 	run.Result
 	// Request is what was asked for.
 	Request run.Request
-	// Row and Evidence have the known issues applied. Row.Observed is what the run says about the
-	// failure.
-	Row      night.Run
-	Evidence failure.Run
+	// Row describes the run. Row.Observed is what the run says about the failure.
+	Row night.Run
 
 	target failure.Target
 }
@@ -164,10 +162,10 @@ func (t *Trial) recordRun(q run.Request, res run.Result) {
 	t.runsInProgress--
 	r := Run{Result: res, Request: q, Row: t.Row, target: t.Target}
 	r.Row.Workload, r.Row.Seed, r.Row.TimeLimit = q.Config.Workload, q.Config.Seed, q.Config.TimeLimit
-	r.Evidence = resultfiles.FillRow(&r.Row, res, t.OutDir, t.Known)
-	entry := t.Add(r.Evidence)
+	resultfiles.FillRow(&r.Row, res, t.OutDir, t.Known)
+	entry := t.Add(e)
 	r.Row.Observed, r.Row.WhyInconclusive = entry.Result, entry.Why
-	for _, p := range t.Target.OthersIn(r.Evidence) {
+	for _, p := range t.Target.OthersIn(e) {
 		other := collect.FindOrAdd(&t.others, otherFailure{Problem: p},
 			func(o otherFailure) bool { return o.Failure() == p.Failure() && o.Known == p.Known })
 		other.dirs = append(other.dirs, res.Dir)
@@ -214,7 +212,7 @@ func (r *Run) Print(out io.Writer, label string) {
 // whyNotValid says why the run is not valid. It prefers the target failure if the run showed it,
 // since the run's headline may be about another failure.
 func (r *Run) whyNotValid() string {
-	for _, p := range r.Evidence.Problems {
+	for _, p := range r.Evidence().Problems {
 		if !r.target.ShowsIn(failure.Run{Outcome: p.Outcome, Problems: []failure.Problem{p}}) {
 			continue
 		}
@@ -224,7 +222,7 @@ func (r *Run) whyNotValid() string {
 		}
 		return text
 	}
-	if !r.target.Name.IsZero() && len(r.target.OthersIn(r.Evidence)) > 0 {
+	if !r.target.Name.IsZero() && len(r.target.OthersIn(r.Evidence())) > 0 {
 		return "another failure: " + campaign.WhyNotValid(r.Result)
 	}
 	return campaign.WhyNotValid(r.Result)

@@ -25,8 +25,8 @@ func (g *gate) searchEnded(r explore.Run) {
 	p := r.Plan
 	g.recordIdentity(newSide, p, r.Result)
 	g.recordEvidenceOfNew(r.Report)
-	if !g.recordNoVerdict(p, r.Result, r.Evidence) {
-		g.recordSingleRun(p, r.Result, r.Evidence)
+	if !g.recordNoVerdict(p, r.Result, r.Evidence()) {
+		g.recordSingleRun(p, r.Result, r.Evidence())
 	}
 }
 

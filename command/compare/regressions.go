@@ -125,11 +125,11 @@ func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
 	case shown && f.Result == fileFailed:
 		campaign.RemoveRun(r.Result)
 		return
-	case shown && g.isUpgrade(p) && r.Evidence.FailedBeforeUpgrade():
+	case shown && g.isUpgrade(p) && r.Checked.FailedBeforeUpgrade():
 		g.addNote("The file " + f.File + " cannot test NEW, since the build that it begins with " +
 			"fails before the upgrade")
-	case shown && !f.trial.Target.IsKnownIn(r.Evidence):
-		problem := problemOf(r.Evidence, f.trial.Target)
+	case shown && !f.trial.Target.IsKnownIn(r.Evidence()):
+		problem := problemOf(r.Evidence(), f.trial.Target)
 		f.Result, f.Run, f.Headline = fileFailed, r.Dir, headlineOf(problem)
 		f.replay = g.following(run.ReplayCommand(r.Dir), problem)
 		g.printProgress("found  %s  %s", cmp.Or(failure.DisplayName(&problem), f.File), r.Dir)
@@ -139,7 +139,7 @@ func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
 	case f.trial.Status().IsFixed():
 		f.Result = filePassed
 	}
-	g.recordSingleRun(p, r.Result, r.Evidence)
+	g.recordSingleRun(p, r.Result, r.Evidence())
 }
 
 // regressionsDir returns the directory for new regression files.

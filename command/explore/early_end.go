@@ -27,7 +27,7 @@ func (e *earlyEnds) recordEarlyEnd(r *Run) {
 	case r.EndedBy.IsZero():
 	case r.Row.Outcome == failure.Invalid:
 		e.EndedEarly++
-		for _, name := range append(r.Evidence.Failures(), r.EndedBy) {
+		for _, name := range append(r.Checked.Failures(), r.EndedBy) {
 			e.confirmed = collect.AppendUnique(e.confirmed, name)
 		}
 	default:

@@ -81,9 +81,8 @@ type Run struct {
 	run.Result
 	// Plan is the argument of [Search.Request] that repeats the run.
 	run.Plan
-	// Row and Evidence describe a generated run, with the known issues applied.
-	Row      night.Run
-	Evidence failure.Run
+	// Row describes a generated run.
+	Row night.Run
 	// Keep reports that the run is worth keeping, see [exampleRuns.IsExample].
 	Keep bool
 	// New reports that the run has added a failure to [Search.Failures].
@@ -276,7 +275,6 @@ func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused stri
 func (s *Search) recordRun(r Run) {
 	res := r.Result
 	if r.RefusedSettings = s.learnFromStart(r.Config, res); r.RefusedSettings != "" {
-		r.Evidence = res.Evidence()
 		s.Ended(r)
 		return
 	}
@@ -288,10 +286,10 @@ func (s *Search) recordRun(r Run) {
 	}
 	r.Row = night.Run{Search: true, System: s.System, Workload: r.Config.Workload,
 		Seed: r.Config.Seed, Avoided: r.Avoided}
-	r.Evidence = resultfiles.FillRow(&r.Row, res, s.OutDir, s.Known)
+	resultfiles.FillRow(&r.Row, res, s.OutDir, s.Known)
 	s.Outcomes[r.Row.Outcome]++
 	s.recordEarlyEnd(&r)
-	r.Keep = s.IsExample(&r.Row, r.Evidence)
+	r.Keep = s.IsExample(&r.Row, r.Evidence())
 	s.countFaults(res.Report)
 	for _, p := range r.Row.Causes() {
 		if p.Outcome == failure.Invalid && p.Known == "" && !slices.Contains(s.Failures, p.Failure()) {
@@ -306,7 +304,7 @@ func (s *Search) recordRun(r Run) {
 // show some failure. It reports whether it did.
 func (s *Search) Adopt(r Run) bool {
 	isFirst := s.showsUnseenFailure(r.Result) &&
-		!new(r.Result.Evidence()).IsUnfinishedLoss(s.seenFailures)
+		!new(r.Evidence()).IsUnfinishedLoss(s.seenFailures)
 	if isFirst {
 		s.recordRun(r)
 	}

@@ -137,7 +137,7 @@ type result struct {
 func runTest(ctx context.Context, env run.Env, t *Test, opts CheckOptions) *result {
 	r := runTrial(ctx, env, t, opts)
 	if r.changedRun != nil && r.invalidRun == nil && r.err == nil {
-		if r.err = t.accept(r.changedRun.Evidence, opts.Store); r.err != nil {
+		if r.err = t.accept(r.changedRun.Evidence(), opts.Store); r.err != nil {
 			return r
 		}
 		fmt.Fprintln(env.Stdout, terminal.Sanitize(
@@ -146,7 +146,7 @@ func runTest(ctx context.Context, env run.Env, t *Test, opts CheckOptions) *resu
 		r = runTrial(ctx, env, t, opts)
 	}
 	if r.shownBy != nil && capability.Of(t.system).API != nil {
-		_ = t.remember(t.recordOf(r.shownBy.Evidence), opts.Store) // it has failed anyway
+		_ = t.remember(t.recordOf(r.shownBy.Evidence()), opts.Store) // it has failed anyway
 	}
 	return r
 }

@@ -44,7 +44,7 @@ func (r *replay) run(ctx context.Context, n int) (*trial.Trial, error) {
 	t.Ended = func(res trial.Run) {
 		r.lastDir = cmp.Or(res.Dir, r.lastDir)
 		outcomes[res.Row.Outcome]++
-		reuse.Add(res.Evidence, res.Row.Observed)
+		reuse.Add(res.Evidence(), res.Row.Observed)
 		r.record(res, &t.Series)
 		number := "-" // another run replaces this one
 		if res.Row.Observed != failure.Inconclusive {

@@ -109,15 +109,15 @@ func groupOfPlan(p night.SavedPlan) string { return p.System + " plan of " + p.F
 
 func (t *planTrial) recordRun(r trial.Run) {
 	x, group := t.search, groupOfPlan(t.plan)
-	r.Row.Variants = variantsOf(r.Evidence)
+	r.Row.Variants = variantsOf(r.Evidence())
 	// Save the plan's earlier rate and tonight's rate in the run, so that its replay can prove a fix.
 	// If no replay failed when the plan was saved, the earlier rate is only an estimate.
 	if r.Row.Observed == failure.Shown && t.plan.ReplaysFailed > 0 {
 		r.Row.Measured = []cause.ID{t.Target.Name}
-		_ = replays.Add(r.Dir, replays.Runs{Saved: r.Evidence, Target: t.Target, Rate: t.Rate(),
+		_ = replays.Add(r.Dir, replays.Runs{Saved: r.Evidence(), Target: t.Target, Rate: t.Rate(),
 			Earlier: t.plan.Record}) // a replay can measure the rate again
 	}
-	x.addRow(group, r.Row, x.IsExample(&r.Row, r.Evidence))
+	x.addRow(group, r.Row, x.IsExample(&r.Row, r.Evidence()))
 	label := t.plan.System + " plan of " + night.DisplayNameOfPlan(t.plan)
 	if r.Row.Outcome == failure.Invalid && r.Row.Observed != failure.Shown {
 		label += "; the run showed only another failure"
@@ -129,7 +129,7 @@ func (t *planTrial) recordRun(r trial.Run) {
 	if hasUsedItsShare || isDecided {
 		t.Stop()
 	}
-	if why := t.Target.WhyWeaker(r.Evidence); why != "" {
+	if why := t.Target.WhyWeaker(r.Evidence()); why != "" {
 		t.block(why)
 	} else if t.HasChanged() || t.IsFutile() && t.CanAccept() {
 		t.block(t.Status().Why)
