@@ -144,7 +144,9 @@ func (t *Tournament) IsDecided() bool {
 }
 
 // IsFruitless reports whether many runs have begun, and none has failed.
-func (t *Tournament) IsFruitless() bool { return t.Best() == nil && t.runsBegun >= maxFruitlessRuns }
+func (t *Tournament) IsFruitless() bool {
+	return t.Best() == nil && t.runsBegun >= maxFruitlessRuns
+}
 
 // add adds up to limit of the candidates, other than those that resemble an entrant. Their ranks
 // count from firstRank.
