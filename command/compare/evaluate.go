@@ -95,11 +95,12 @@ func (g *gate) describe(f *finding) *failureChange {
 		g.countRuns(c, f)
 		return c
 	}
-	p, onOld, onNew := f.bestExample(), f.pairs.Old(), f.pairs.New()
+	best, onOld, onNew := f.plans.best(), f.pairs.Old(), f.pairs.New()
+	p := f.plans.examples[best]
 	c.OldShown, c.OldRuns, c.NewShown, c.NewRuns = onOld.Failed, onOld.Runs, onNew.Failed, onNew.Runs
 	c.Origin, c.Found, c.Undecided = f.origin(), f.timesFound, f.inconclusive
-	c.Run, c.Page = p.example.Dir, failure.PageOf(p.example.Dir)
-	c.Upgrade = p.Config.UpgradeTo != ""
+	c.Run, c.Page = p.Dir, failure.PageOf(p.Dir)
+	c.Upgrade = best.Config.UpgradeTo != ""
 	g.setExample(c, p.problem, c.Run)
 	if c.Run != "" && !f.isNoVerdictReason {
 		file := filepath.Join(g.regressionsDir(), regression.NameFor(f.name.String())+".yaml")

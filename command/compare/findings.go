@@ -3,18 +3,14 @@ package compare
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/report/runreport"
-	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/confidence"
 	"github.com/raftcheck/raftcheck/triage/failure"
-	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // The origins of a failure, which say which builds have it.
@@ -48,8 +44,8 @@ type finding struct {
 	streak streak
 	// timesFound counts the runs of NEW that showed the finding, without replays.
 	timesFound int
-	// plans are the plans with which NEW showed the finding. It is empty if only OLD has shown it.
-	plans []*failingPlan
+	// plans is nil if only OLD has shown the finding.
+	plans *failingPlans
 	// inUpgrade reports that the finding occurred in an upgrade from OLD to NEW, and inNewAlone that
 	// it occurred in a run with only NEW.
 	inUpgrade, inNewAlone bool
@@ -79,13 +75,6 @@ const untriedRate = 0.5
 // isSuspect reports whether a few more replays may well show that the finding is a regression.
 func (f *finding) isSuspect() bool { return !f.isNoVerdictReason && f.excessRate() >= untriedRate }
 
-// hasPlan reports whether p is one of the finding's plans.
-func (f *finding) hasPlan(p run.Plan) bool {
-	return slices.ContainsFunc(f.plans, func(own *failingPlan) bool {
-		return own.Schedule == p.Schedule && own.Config.Seed == p.Config.Seed
-	})
-}
-
 // belongsToOld reports whether a finding is due to the nodes that still ran OLD in an upgrade. That
 // requires that no run with only NEW showed it. In addition, either it always occurred before any
 // node was upgraded, or OLD alone shows it about as often.
@@ -95,16 +84,16 @@ func (f *finding) hasPlan(p run.Plan) bool {
 func (f *finding) belongsToOld() bool {
 	asOften := f.pairs.IsNoWorse() || f.pairs.Old().Failed >= max(f.pairs.New().Failed, 1)
 	onlyInUpgrades := f.inUpgrade && !f.inNewAlone
-	return onlyInUpgrades && (len(f.plans) == 0 || asOften)
+	return onlyInUpgrades && (f.plans == nil || asOften)
 }
 
 // isInNew reports whether NEW has shown the finding.
-func (f *finding) isInNew() bool { return len(f.plans) > 0 && !f.belongsToOld() }
+func (f *finding) isInNew() bool { return f.plans != nil && !f.belongsToOld() }
 
 // origin returns which builds have the finding, according to the pairs so far.
 func (f *finding) origin() string {
 	switch {
-	case f.belongsToOld(), len(f.plans) == 0 && f.pairs.IsNoWorse():
+	case f.belongsToOld(), f.plans == nil && f.pairs.IsNoWorse():
 		return onlyInOld
 	case f.isWorse() && f.oldReport != nil:
 		return moreFrequent
@@ -122,7 +111,7 @@ func (f *finding) status() string {
 	switch origin := f.origin(); {
 	case origin != tooRare:
 		return origin
-	case len(f.plans) == 0 && !f.inNewAlone:
+	case f.plans == nil && !f.inNewAlone:
 		return onlyInOld
 	case f.pairs.LooksWorse() && f.oldReport == nil:
 		return "probably new"
@@ -152,103 +141,6 @@ func problemOf(evidence failure.Run, target failure.Target) (found failure.Probl
 // headlineOf returns the headline of a problem, or the first line of its text if it has none.
 func headlineOf(p failure.Problem) string {
 	return phrase.FirstLine(cmp.Or(p.Headline, p.Text))
-}
-
-// failingPlan is a plan with which NEW has shown a finding.
-type failingPlan struct {
-	run.Plan
-	// target decides whether a replay could have shown the finding.
-	target failure.Target
-	// example is a run of NEW that showed the finding. Its Dir is empty if it was not kept.
-	example run.Result
-	// problem is how example, or else the first run with the plan, showed the finding.
-	problem failure.Problem
-	// replaysBegun and inProgress count the replays of the plan. Each replay is a pair of runs.
-	replaysBegun, inProgress int
-	// failuresOnOld and failuresOnNew count the replays in which that build showed the finding.
-	failuresOnOld, failuresOnNew int
-	// onNew has the replays on NEW.
-	onNew ledger.Round
-	// inconclusive counts the replays in which a run could not have shown the finding.
-	inconclusive int
-}
-
-const (
-	// maxUntriedPlans bounds the plans of a finding that wait for their first replay.
-	maxUntriedPlans = 10
-	// maxExamples is the number of runs that are kept for a finding.
-	maxExamples = 3
-	// A plan is given up after maxFruitlessPairs replays, plus as many for each failure in them.
-	maxFruitlessPairs = 30
-	// maxPairsAtOnce bounds the replays of one plan that are in progress.
-	maxPairsAtOnce = 3
-)
-
-// addPlan records a run of NEW that showed the finding, and reports whether to keep the run as an
-// example.
-func (f *finding) addPlan(p run.Plan, res run.Result, evidence failure.Run) (keep bool) {
-	untried := 0
-	for _, other := range f.plans {
-		if other.replaysBegun == 0 {
-			untried++
-		}
-	}
-	if untried >= maxUntriedPlans {
-		return false
-	}
-	failing := &failingPlan{Plan: p, target: failure.TargetOf(evidence, f.name),
-		problem: problemOf(evidence, failure.Named(f.name))}
-	keep = len(f.plans) < maxExamples
-	if keep {
-		failing.example = res
-	}
-	f.plans = append(f.plans, failing)
-	return keep
-}
-
-// mayShowNewBug reports whether a plan may tell the builds apart even if other plans do not: it has
-// not been replayed, or only NEW has failed in its replays. Such a plan matters because a new bug
-// can have the same symptom as a bug of both builds.
-func (p *failingPlan) mayShowNewBug() bool {
-	failsOnlyOnNew := p.failuresOnOld == 0 && 2*p.failuresOnNew >= p.replaysBegun
-	return p.inProgress == 0 && (p.replaysBegun == 0 || failsOnlyOnNew)
-}
-
-// priority is highest for the plan that should be replayed next. Plans that fail often get most
-// replays, and every plan gets some.
-func (p *failingPlan) priority() float64 {
-	if p.mayShowNewBug() {
-		return math.Inf(1)
-	}
-	return float64(p.failuresOnOld+p.failuresOnNew+1) / math.Pow(float64(p.replaysBegun+1), 1.5)
-}
-
-// nextPlan returns the plan whose replay would be most informative, or nil if the finding needs no
-// replay now. fits reports whether a run with a given time limit would end within the budget.
-func (f *finding) nextPlan(fits func(time.Duration) bool) *failingPlan {
-	if f.isWorse() || f.isExcusedField() {
-		return nil
-	}
-	wanted := slices.DeleteFunc(slices.Clone(f.plans), func(p *failingPlan) bool {
-		fruitless := p.replaysBegun >= maxFruitlessPairs*(p.failuresOnOld+p.failuresOnNew+1) ||
-			confidence.IsFutile(p.inconclusive, p.replaysBegun-p.inconclusive-p.inProgress)
-		decided := f.pairs.IsNoWorse() && !p.mayShowNewBug()
-		return decided || fruitless || p.inProgress >= maxPairsAtOnce || !fits(p.Config.TimeLimit)
-	})
-	if len(wanted) == 0 {
-		return nil
-	}
-	return slices.MaxFunc(wanted, func(a, b *failingPlan) int {
-		return cmp.Or(cmp.Compare(a.priority(), b.priority()), a.failuresOnNew-b.failuresOnNew)
-	})
-}
-
-// bestExample returns the plan that tells the builds apart best, preferring plans with a kept run.
-func (f *finding) bestExample() *failingPlan {
-	return slices.MaxFunc(f.plans, func(a, b *failingPlan) int {
-		return cmp.Or(collect.FalseFirst(a.example.Dir != "", b.example.Dir != ""),
-			(a.failuresOnNew-a.failuresOnOld)-(b.failuresOnNew-b.failuresOnOld))
-	})
 }
 
 // findings are in the order in which they first showed, on either build.

@@ -79,7 +79,7 @@ func (g *gate) isWorse() bool {
 // hasSuspect reports whether a few more replays are likely to reject NEW. They then come before the
 // search for further failures.
 func (g *gate) hasSuspect() bool {
-	f, _ := g.wantedReplay()
+	f := g.wantedReplay()
 	return f != nil && f.isSuspect()
 }
 
@@ -171,7 +171,7 @@ func (g *gate) compareSpeed(ctx context.Context) error {
 	c.AtOnce = min(c.AtOnce, maxAtOnce())
 	began := time.Now()
 	err := g.runAll(ctx, func() (*campaign.Job, error) {
-		if f, _ := g.wantedReplay(); f != nil || !g.hasCapacityForPair() {
+		if g.wantedReplay() != nil || !g.hasCapacityForPair() {
 			return nil, nil
 		}
 		return g.nextOfSeries(), nil

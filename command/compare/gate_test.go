@@ -311,10 +311,9 @@ func TestShortGateDecidesOneOfSeveralFailures(t *testing.T) {
 }
 
 func TestFailureKeepsItsTurnWhileOnlyNewShowsIt(t *testing.T) {
-	first := &finding{plans: []*failingPlan{{replaysBegun: 2}}}
+	first, untried := &finding{}, &finding{}
 	first.pairs.Add(false, true)
 	first.pairs.Add(false, true)
-	untried := &finding{plans: []*failingPlan{{}}}
 	if untried.isMoreUrgentThan(first) {
 		t.Error("an untried failure interrupts one that only NEW has shown")
 	}

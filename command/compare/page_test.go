@@ -86,7 +86,7 @@ func TestRejectionAdvisesNoBudget(t *testing.T) {
 }
 
 func TestFrequentFailureIsNotCalledRare(t *testing.T) {
-	f := &finding{plans: []*failingPlan{{}}, pairs: confidence.Pairs{FailureNumber: 3}}
+	f := &finding{plans: &failingPlans{}, pairs: confidence.Pairs{FailureNumber: 3}}
 	for range 6 {
 		f.pairs.Add(false, true)
 	}

@@ -3,13 +3,13 @@ package compare
 import (
 	"cmp"
 	"fmt"
-	"time"
+	"slices"
 
 	"github.com/raftcheck/raftcheck/campaign"
+	"github.com/raftcheck/raftcheck/campaign/followup"
 	"github.com/raftcheck/raftcheck/campaign/replays"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/triage/failure"
-	"github.com/raftcheck/raftcheck/triage/ledger"
 )
 
 // The two builds, as indexes.
@@ -21,7 +21,7 @@ type pair struct {
 	// owner and replayedPlan are the finding and the plan that a replay is made for. Any other pair
 	// belongs to a series instead.
 	owner        *finding
-	replayedPlan *failingPlan
+	replayedPlan *followup.Entrant
 	series       *series
 
 	// runs and evidence have the results, indexed by oldSide and newSide.
@@ -69,30 +69,24 @@ func (f *finding) isMoreUrgentThan(other *finding) bool {
 	return f.excessRate() > other.excessRate()
 }
 
-// wantedReplay returns the most urgent finding that needs a replay, and the plan to replay. Both
-// are nil if no finding needs a replay.
-func (g *gate) wantedReplay() (next *finding, plan *failingPlan) {
+// wantedReplay returns the most urgent finding that needs a replay, or nil.
+func (g *gate) wantedReplay() (next *finding) {
 	for _, f := range g.findings {
-		fits := g.fitsBudget
-		if g.opts.Search && f.isSuspect() {
-			// Risk that the budget cuts the replay. The time would otherwise go to the search.
-			fits = func(limit time.Duration) bool { return limit < time.Until(g.campaign.Until) }
-		}
-		p := f.nextPlan(fits)
-		if p != nil && (next == nil || f.isMoreUrgentThan(next)) {
-			next, plan = f, p
+		isOpen := f.plans != nil && !f.isWorse() && !f.isExcusedField()
+		if isOpen && (next == nil || f.isMoreUrgentThan(next)) &&
+			slices.ContainsFunc(f.plans.Entrants, g.wantsReplay(f)) {
+			next = f
 		}
 	}
-	return next, plan
+	return next
 }
 
 // nextReplay returns the first run of a replay, or nil if no finding needs one now.
 func (g *gate) nextReplay() *campaign.Job {
-	for f, failing := g.wantedReplay(); f != nil; f, failing = g.wantedReplay() {
-		failing.replaysBegun++
-		failing.inProgress++
+	for f := g.wantedReplay(); f != nil; f = g.wantedReplay() {
+		e := f.plans.next(g.wantsReplay(f))
 		g.replaysBegun++
-		p := &pair{plan: failing.Plan, owner: f, replayedPlan: failing}
+		p := &pair{plan: e.Run(e.Config.Seed + uint64(g.replaysBegun)), owner: f, replayedPlan: e}
 		g.inProgress = append(g.inProgress, p)
 		if job := g.job(p); job != nil {
 			return job
@@ -165,8 +159,6 @@ func (g *gate) countPairs() {
 	for ; len(g.inProgress) > 0 && g.inProgress[0].runsEnded == 2; g.inProgress = g.inProgress[1:] {
 		p := g.inProgress[0]
 		switch {
-		case p.replayedPlan != nil:
-			p.replayedPlan.inProgress--
 		case p.isCut(): // an incomplete pair measures nothing
 		case p.series == &g.failover.series:
 			g.failover.endedPairs = append(g.failover.endedPairs, p)
@@ -182,7 +174,7 @@ func (g *gate) countPairs() {
 		for _, f := range g.findings {
 			before := f.origin()
 			// Whether a pair belongs to the streak must not depend on its result.
-			inStreak := p.replayedPlan != nil && f.hasPlan(p.plan)
+			inStreak := p.owner == f || p.owner != nil && f.plans.has(p.plan)
 			inOld, inNew, isConclusive := g.countPair(p, f)
 			if inStreak {
 				f.streak.add(p, inOld, inNew, isConclusive)
@@ -193,7 +185,7 @@ func (g *gate) countPairs() {
 		}
 		g.addFieldFindings()
 		if p.replayedPlan != nil {
-			g.addFocusedPlans(p.owner, p.replayedPlan)
+			g.focusIfDue(p.owner, p.replayedPlan)
 		}
 		g.endPair(p)
 	}
@@ -217,12 +209,12 @@ func (g *gate) countPair(p *pair, f *finding) (inOld, inNew, isConclusive bool) 
 	}
 	switch {
 	case isReplay:
-		p.replayedPlan.recordReplay(p, inOld, inNew)
-		target = p.replayedPlan.target
+		g.recordReplay(p, views, inOld, inNew)
+		target = p.replayedPlan.Target
 	case inNew:
 		target = failure.TargetOf(views[newSide], f.name)
 		// Do not add a plan that is already being replayed.
-		if p.replayedPlan == nil || len(f.plans) == 0 {
+		if p.replayedPlan == nil || f.plans == nil {
 			p.keepNewRun = g.recordOccurrence(f, p.plan, p.runs[newSide], views[newSide]) ||
 				p.keepNewRun
 		}
@@ -238,7 +230,7 @@ func (g *gate) countPair(p *pair, f *finding) (inOld, inNew, isConclusive bool) 
 		o, why := target.ObserveBeside(evidence, views[1-side])
 		if o == failure.Inconclusive || evidence.Cut {
 			if isReplay && !evidence.Cut {
-				p.replayedPlan.inconclusive++
+				f.plans.inconclusive[p.replayedPlan]++
 				f.inconclusive++
 				f.inconclusiveReason = sideNames[side] + ": " + why
 			}
@@ -249,39 +241,17 @@ func (g *gate) countPair(p *pair, f *finding) (inOld, inNew, isConclusive bool) 
 	return inOld, inNew, true
 }
 
-// recordReplay records what a replay of the plan has shown.
-func (p *failingPlan) recordReplay(replay *pair, inOld, inNew bool) {
-	for _, evidence := range replay.evidence {
-		p.target.Narrow(replay.owner.view(evidence))
-	}
-	if evidence := replay.owner.view(replay.evidence[newSide]); !evidence.Cut {
-		o, _ := p.target.Observe(evidence)
-		p.onNew.Add(ledger.Entry{Result: o, Runs: 1})
-	}
-	if inOld {
-		p.failuresOnOld++
-	}
-	if inNew {
-		p.failuresOnNew++
-	}
-	// Once only NEW has failed this often, the plan is a good example, so keep one of its runs.
-	const failuresForExample = 3
-	isGoodExample := p.failuresOnOld == 0 && p.failuresOnNew == failuresForExample
-	if inNew && isGoodExample && p.example.Dir == "" {
-		replay.keepNewRun = true
-		p.example = replay.runs[newSide]
-		p.problem = problemOf(replay.evidence[newSide], failure.Named(replay.owner.name))
-	}
-}
-
 // saveRates saves the rate of each plan with its example, so that a replay can confirm a fix.
 func (g *gate) saveRates() {
 	for _, f := range g.findings {
-		for _, p := range f.plans {
-			if p.example.Dir != "" && p.onNew.Rate().Runs > 0 && f.field == "" { // replay knows no fields
+		if f.plans == nil || f.field != "" { // replay knows no fields
+			continue
+		}
+		for e, example := range f.plans.examples {
+			if example.Dir != "" && e.Rate().Runs > 0 {
 				// A replay can measure the rate again.
-				_ = replays.Add(p.example.Dir,
-					replays.Runs{Saved: p.example.Evidence(), Target: p.target, Rate: p.onNew.Rate()})
+				_ = replays.Add(example.Dir,
+					replays.Runs{Saved: example.Evidence(), Target: e.Target, Rate: e.Rate()})
 			}
 		}
 	}
@@ -300,5 +270,5 @@ func (g *gate) recordOccurrence(
 	if f.timesFound == 1 {
 		g.printProgress("found  %s  %s", f.displayName, res.Dir)
 	}
-	return f.addPlan(p, res, evidence)
+	return g.addPlan(f, p, res, evidence)
 }
