@@ -111,10 +111,10 @@ func (g *gate) shareLimits(specs [2]run.Spec) {
 func (g *gate) settingsForOld(cfg config.Config) config.Config {
 	ofNew, ofOld := g.sides[newSide].cfg, g.sides[oldSide].cfg
 	old := cfg
-	for field, value := range reflect.ValueOf(ofOld).Fields() {
-		valueOfNew := reflect.ValueOf(ofNew).FieldByIndex(field.Index)
-		if !reflect.DeepEqual(value.Interface(), valueOfNew.Interface()) {
-			reflect.ValueOf(&old).Elem().FieldByIndex(field.Index).Set(value)
+	inOld, inNew := reflect.ValueOf(&ofOld).Elem(), reflect.ValueOf(&ofNew).Elem()
+	for i := range inOld.NumField() {
+		if !reflect.DeepEqual(inOld.Field(i).Addr().Interface(), inNew.Field(i).Addr().Interface()) {
+			reflect.ValueOf(&old).Elem().Field(i).Set(inOld.Field(i))
 		}
 	}
 	old.Seed = cfg.Seed

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"testing"
@@ -271,6 +272,9 @@ func readKnown(t *testing.T, entries string) knownissue.Issues {
 // the table in the manual.
 func TestSimulatedComparisons(t *testing.T) {
 	testenv.SkipUnlessLong(t)
+	// The heap is tiny, so collecting it at the usual pace would take a quarter of the time.
+	usual := debug.SetGCPercent(1000)
+	t.Cleanup(func() { debug.SetGCPercent(usual) })
 	manual, err := os.ReadFile("../../docs/reference/RELEASE_GATE.md")
 	if err != nil {
 		t.Fatal(err)
