@@ -25,8 +25,9 @@ func TestReferenceRunsKeepToTheirShare(t *testing.T) {
 			}
 			b.add(phases)
 		}
+		// A fifth of the whole adds a quarter, and the last run may go beyond that.
 		added := float64(time.Duration(made)*cost) / float64(runs*runTime)
-		if added > 0.16 || inFlight == 0 || (inFlight == runs/4) != wantAllInFlight {
+		if added > 0.27 || inFlight == 0 || (inFlight == runs/4) != wantAllInFlight {
 			t.Errorf("at %v each, %d runs add %.2f, and %d met a write", cost, made, added, inFlight)
 		}
 	}
