@@ -37,13 +37,19 @@ func Add(dir string, runs Runs) error {
 		return err
 	}
 	defer saved.Close()
-	return Place{Run: saved, Name: runs.Target.Name}.Add(runs)
+	h, err := history.Open(saved.HistoryPath())
+	if err != nil {
+		return err
+	}
+	defer h.Close()
+	return Place{Run: saved, Name: runs.Target.Name, Builds: h.Header().Builds}.Add(runs)
 }
 
 // Place says where the book of a failure is.
 type Place struct {
-	Run  *store.Run
-	Name cause.ID
+	Run    *store.Run
+	Builds []history.Build // of that run
+	Name   cause.ID
 	// Copy is a file in the runs directory, or "". It continues the book of a run that cannot be
 	// changed: an archive, a single history file, or a read-only directory.
 	Copy       string
@@ -61,18 +67,13 @@ func (p Place) Read() (Book, error) {
 }
 
 func (p Place) read() (b Book, inRun, inCopy file, err error) {
-	h, err := history.Open(p.Run.HistoryPath())
-	if err != nil {
-		return b, inRun, inCopy, err
-	}
-	defer h.Close()
 	if err = p.Run.ReadJSON(fileName, &inRun); errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
 	if p.Copy != "" {
 		err = errors.Join(err, output.ReadState(p.Copy, &inCopy))
 	}
-	b = NewBook(p.Name, h.Header().Builds)
+	b = NewBook(p.Name, p.Builds)
 	switch own, copied := inRun.Records[p.Name], inCopy.Records[p.Name]; {
 	case copied != nil:
 		b.records = copied

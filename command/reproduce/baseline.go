@@ -11,7 +11,7 @@ import (
 
 // placeOfBook returns where the earlier replays of the failure are recorded.
 func (r *replay) placeOfBook(saved *store.Run) replays.Place {
-	return replays.Place{Run: saved, Name: r.Target.Name,
+	return replays.Place{Run: saved, Builds: r.History.Header.Builds, Name: r.Target.Name,
 		Copy:       filepath.Join(r.Options.Store, "replays", r.Name(saved)+".json"),
 		IsReadOnly: saved.Packed() || r.OnlyHistory,
 		FormerName: r.FormerName(), IsOnlyFailure: r.IsOnlyFailure()}
