@@ -195,6 +195,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		}
 		more = x.finishFollowUps(ctx) && err == nil && !s.failedFast()
 	}
+	x.explainNoRun()
 	for _, text := range x.Effects.Missing() {
 		s.addNote("in the search of %s, %s", x.System, text)
 	}
@@ -277,6 +278,16 @@ func (x *search) recordStartedSettings() {
 		summary.Started = map[string][]string{}
 	}
 	summary.Started[x.System] = x.Space.Started()
+}
+
+// explainNoRun says in the row of a search that its time ended before any run did, unless the row
+// has a better reason. The controls may have had all clusters until then.
+func (x *search) explainNoRun() {
+	row := x.night.rowOf(x.placeholder.Name)
+	if len(x.Outcomes) == 0 && row.Why == nil && !time.Now().Before(x.Campaign.Until) {
+		row.Why = []string{fmt.Sprintf("the budget of %v ran out while it waited for its first result",
+			x.night.opts.Budget)}
+	}
 }
 
 // discardRun removes a run that ended early, or says why it stays; see [campaign.Campaign.Discard].
