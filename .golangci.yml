@@ -17,6 +17,7 @@ linters:
     - lll
     - makezero
     - misspell
+    - modernize
     - nakedret
     - nilerr
     - nolintlint
@@ -43,6 +44,10 @@ linters:
     lll:
       line-length: 100
       tab-width: 1
+    modernize:
+      disable:
+        - stringsbuilder # a few short texts read better with +=
+        - slicesbackward # a mutant of the node patches such a loop
     nolintlint:
       require-explanation: true
       require-specific: true

@@ -12,7 +12,7 @@ SOURCES       := $(filter-out bin/ dist/ store/,$(wildcard */))
 LIST_TARGETS  := awk -F ':.*\#\# ' '/^[a-z0-9-]+:.*\#\# / {printf "  %-20s %s\n", $$1, $$2}'
 
 .PHONY: all
-all: fmt-check tidy-check vet vet-bench fix-check lint test test-trace
+all: fmt-check tidy-check vet-bench lint test test-trace
 
 .PHONY: help
 help: ## list the targets; help-dev lists benchmarks and other measurements
@@ -29,20 +29,10 @@ fmt-check: ## fail if a file is not as gofmt writes it
 fmt: ## write every file as gofmt would
 	gofmt -w $(SOURCES)
 
-.PHONY: vet
-vet: ## go vet
-	$(GO) vet ./... ./campaign/knownissue/testdata/offer
-	$(GO) vet -C examples/ownstore .
-
 .PHONY: vet-bench
 vet-bench: ## go vet of the benchmarks that are modules of their own; minutes the first time
 	cd dev/bench/node && $(GO) vet ./...
 	cd dev/bench/disk && GOOS=linux $(GO) vet ./...
-
-.PHONY: fix-check
-fix-check: ## fail if go fix knows a newer, clearer way
-	@out=$$($(GO) fix -diff -stringsbuilder=false ./... 2>&1) || true; \
-		test -z "$$out" || { echo "$$out"; exit 1; }
 
 .PHONY: tidy-check
 tidy-check: ## fail if go.mod or go.sum are not tidy, also in the example that imports raftcheck
@@ -55,9 +45,10 @@ reference: ## rewrite the schemas, and the generated tables of docs/reference
 	$(GO) test -count=1 -run TestManualLists ./e2e/project ./systems/compose -update
 
 .PHONY: lint
-lint: ## golangci-lint; see .golangci.yml
+lint: ## golangci-lint, which includes the checks of go vet and go fix; see .golangci.yml
 	@test -x "$(GOLANGCI)" || { echo "golangci-lint is missing; make tools"; exit 1; }
-	"$(GOLANGCI)" run ./...
+	"$(GOLANGCI)" run ./... ./campaign/knownissue/testdata/offer
+	cd examples/ownstore && "$(GOLANGCI)" run .
 
 .PHONY: lint-ci
 lint-ci: ## actionlint for the workflows, shellcheck for their scripts; needs shellcheck

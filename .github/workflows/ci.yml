@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [lint, test, race, runtimes, clusters, lifecycle]
+        stage: [lint, runtimes, test, race, clusters, lifecycle]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}
