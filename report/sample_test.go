@@ -170,7 +170,8 @@ type sample struct {
 func build(in sample) *runreport.Report {
 	var h history.History
 	if in.History != nil {
-		h = *in.History
+		h = history.History{Header: in.History.Header, Ops: in.History.Ops,
+			Complete: in.History.Complete}
 	}
 	if in.Run.Nodes != nil {
 		h.Header.Nodes = in.Run.Nodes

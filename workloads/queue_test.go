@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -96,7 +97,7 @@ func queueHasOrder(all []testOp, placed []bool, queue []string) bool {
 		case !first:
 			continue
 		case d.f == "enqueue":
-			next = append(queue[:len(queue):len(queue)], d.arg)
+			next = append(slices.Clip(queue), d.arg)
 		case d.answer == "null":
 			first = len(queue) == 0
 		default:

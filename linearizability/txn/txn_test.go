@@ -2,6 +2,7 @@ package txn
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -113,7 +114,7 @@ func large(n int, spoilt bool) []Txn {
 		if i%2 == 0 {
 			v := strconv.Itoa(i)
 			t.Steps = append(t.Steps, Step{Kind: Append, Key: key, Value: v})
-			state[key] = append(state[key][:len(state[key]):len(state[key])], v)
+			state[key] = append(slices.Clip(state[key]), v)
 		}
 		txns = append(txns, t)
 	}

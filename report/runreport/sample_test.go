@@ -23,7 +23,8 @@ type sample struct {
 func (in sample) input() Input {
 	var h history.History
 	if in.History != nil {
-		h = *in.History
+		h = history.History{Header: in.History.Header, Ops: in.History.Ops,
+			Complete: in.History.Complete}
 	}
 	described := in.Run.withDefaultsFrom(h.Header)
 	h.Header.Nodes, h.Header.Started = described.Nodes, described.Started

@@ -56,7 +56,7 @@ func (f *listedFailure) annotation() string {
 // or start another command.
 func annotate(b *strings.Builder, level, title, text string) {
 	data := []string{"%", "%25", "\r", "%0D", "\n", "%0A"}
-	property := append(data[:len(data):len(data)], ":", "%3A", ",", "%2C")
+	property := append(slices.Clip(data), ":", "%3A", ",", "%2C")
 	fmt.Fprintf(b, "::%s title=%s::%s\n", level,
 		strings.NewReplacer(property...).Replace(render.OneLine(title)),
 		strings.NewReplacer(data...).Replace(strings.Map(func(r rune) rune {

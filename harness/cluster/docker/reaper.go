@@ -99,7 +99,7 @@ func (tb *testbed) startReaperContainer(ctx context.Context, mounts []mount.Moun
 	h.SecurityOpt = append(h.SecurityOpt, "label=disable") // SELinux would deny the socket
 	id, err := e.createOffline(createCtx, tb.network+"-guardian", &container.Config{
 		Image:  tb.cfg.ToolImage,
-		Cmd:    append(tb.cfg.GuardianArgs[:len(tb.cfg.GuardianArgs):len(tb.cfg.GuardianArgs)], tb.id),
+		Cmd:    append(slices.Clip(tb.cfg.GuardianArgs), tb.id),
 		Env:    []string{client.EnvOverrideHost + "=unix://" + engineSocket},
 		Labels: labels(tb.id, "", roleReaper, tb.keep),
 		// Its input ends when the engine loses the harness.

@@ -131,7 +131,7 @@ func parseVDSO(base uint64, image []byte) (*vdso, error) {
 			v.symbols[s.Name] = s
 		}
 	}
-	for off := 0; off < len(image); off += insnAlign {
+	for off := 0; off < len(image); off += insnAlign { //nolint:modernize // it is 4 on arm64
 		if bytes.HasPrefix(image[off:], []byte(syscallInsn)) {
 			v.syscallAddr = base + uint64(off)
 			return v, nil

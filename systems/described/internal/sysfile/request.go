@@ -43,7 +43,7 @@ func (s *Spec) operations() (all []*OpSpec) {
 			v = copied
 		}
 		if v.CanInterface() {
-			if r, ok := v.Addr().Interface().(interface{ asRequest() *OpSpec }); ok {
+			if r, ok := reflect.TypeAssert[interface{ asRequest() *OpSpec }](v.Addr()); ok {
 				all = append(all, r.asRequest())
 				return
 			}
