@@ -2,7 +2,6 @@
 version: "2"
 
 run:
-  timeout: 10m
   tests: true
 
 linters:

@@ -47,8 +47,10 @@ reference: ## rewrite the schemas, and the generated tables of docs/reference
 .PHONY: lint
 lint: ## golangci-lint, which includes the checks of go vet and go fix; see .golangci.yml
 	@test -x "$(GOLANGCI)" || { echo "golangci-lint is missing; make tools"; exit 1; }
-	"$(GOLANGCI)" run ./... ./campaign/knownissue/testdata/offer
-	cd examples/ownstore && "$(GOLANGCI)" run .
+	@# In a workspace, the example's module shares the analysis of all that it imports.
+	@dir=$$(mktemp -d); trap 'rm -r "$$dir"' EXIT; export GOWORK=$$dir/go.work; \
+		$(GO) work init "$(CURDIR)" "$(CURDIR)/examples/ownstore" && \
+		"$(GOLANGCI)" run ./... ./campaign/knownissue/testdata/offer ./examples/ownstore
 
 .PHONY: lint-ci
 lint-ci: ## actionlint for the workflows, shellcheck for their scripts; needs shellcheck
