@@ -97,7 +97,9 @@ func SavedRun(
 	r := NewRun(verdict, nil, nodes, harnessError)
 	r.Results, r.sightings = results, map[cause.ID][]cause.Sighting{}
 	for _, f := range saved {
-		r.Problems, r.sightings[f.Name] = append(r.Problems, f.Problems...), f.Sightings
+		for _, p := range f.Problems { // an earlier release may have named the failure otherwise
+			r.Problems, r.sightings[p.Failure()] = append(r.Problems, p), f.Sightings
+		}
 	}
 	SortProblems(r.Problems)
 	return &r
