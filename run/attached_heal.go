@@ -40,22 +40,34 @@ func (r Result) PrintUnhealed(w io.Writer) {
 	}
 }
 
-// findsEarlierFaults reports whether faults that an earlier run has left prevent this run.
-func (r *activeRun) findsEarlierFaults(ctx context.Context) bool {
-	return !r.Rights().CreatesNodes && r.recordUnhealed(attach.Runtime{}.Check(ctx))
+// checkEarlierFaults returns an error if faults that an earlier run has left prevent this run.
+func (p *Prepared) checkEarlierFaults(ctx context.Context) error {
+	if p.q.Rights().CreatesNodes {
+		return nil
+	}
+	err := attach.Runtime{}.Check(ctx)
+	if e, ok := errors.AsType[*attachspec.UnhealedError](err); ok {
+		return &unhealedError{p.unhealedNotice(err, e)}
+	}
+	return nil
+}
+
+// unhealedNotice returns the [UnhealedNotice] for err, which wraps e.
+func (n narrator) unhealedNotice(err error, e *attachspec.UnhealedError) string {
+	// The user must be able to paste the commands, even if the password is a word in them, such as
+	// "postgres". Commands cannot use secrets; only what they print may contain a secret.
+	before, after, _ := strings.Cut(err.Error(), e.Error())
+	filtered := *e
+	filtered.Reason = n.secrets.Text(e.Reason)
+	return fmt.Sprintf("NOT HEALED: %s%v%s\n%s", n.secrets.Text(before), &filtered,
+		n.secrets.Text(after), e.Hint())
 }
 
 // recordUnhealed reports whether err is about faults that were not healed, and if so, saves it.
 func (r *activeRun) recordUnhealed(err error) bool {
 	e, ok := errors.AsType[*attachspec.UnhealedError](err)
 	if ok {
-		// The user must be able to paste the commands, even if the password is a word in them, such as
-		// "postgres". Commands cannot use secrets; only what they print may contain a secret.
-		before, after, _ := strings.Cut(err.Error(), e.Error())
-		filtered := *e
-		filtered.Reason = r.secrets.Text(e.Reason)
-		r.ending.Unhealed = fmt.Sprintf("NOT HEALED: %s%v%s\n%s", r.secrets.Text(before),
-			&filtered, r.secrets.Text(after), e.Hint())
+		r.ending.Unhealed = r.unhealedNotice(err, e)
 		r.healFailed = !e.CommandsRan
 		r.log.Debug(r.ending.Unhealed) // raftcheck may be killed before it reports
 	}

@@ -48,10 +48,14 @@ func Prepare(ctx context.Context, q Request) (*Prepared, error) {
 		return nil, err
 	}
 	p.watch(Event{Dir: p.dir.Dir()})
-	if err := p.makeOrder(ctx); err != nil {
+	err := p.checkEarlierFaults(ctx)
+	if err == nil {
+		err = p.secrets.redactError(p.makeOrder(ctx))
+	}
+	if err != nil {
 		p.discardDir()
 		p.Close()
-		return nil, p.secrets.redactError(err)
+		return nil, err
 	}
 	p.phases, p.Order.Elapsed = stopwatch.Phases(), time.Since(began)
 	return p, nil

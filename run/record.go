@@ -70,7 +70,7 @@ func (a Attendant) record(ctx context.Context, o Order, pool *provision.Machine,
 	var stopTiming func()
 	r.stopwatch, stopTiming = r.newStopwatch()
 	release, err := r.open(ctx, pool)
-	if err == nil && !r.findsEarlierFaults(ctx) {
+	if err == nil {
 		err = r.execute(r.listen(ctx))
 	}
 	r.ending.Err = saveError(r.secrets.redactError(err))
