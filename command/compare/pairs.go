@@ -34,18 +34,25 @@ type pair struct {
 // isCut reports whether a run of the pair was stopped before its end.
 func (p *pair) isCut() bool { return p.evidence[oldSide].Cut || p.evidence[newSide].Cut }
 
+// halfBegun returns the pair of which only the run on OLD has begun, or nil.
+func (g *gate) halfBegun() *pair {
+	if n := len(g.inProgress); n > 0 && g.inProgress[n-1].runsBegun == 1 {
+		return g.inProgress[n-1]
+	}
+	return nil
+}
+
 // secondRun returns the run on NEW of a pair whose run on OLD has begun, or nil.
 func (g *gate) secondRun() *campaign.Job {
-	if n := len(g.inProgress); n > 0 && g.inProgress[n-1].runsBegun == 1 {
-		return g.job(g.inProgress[n-1])
+	if p := g.halfBegun(); p != nil {
+		return g.job(p)
 	}
 	return nil
 }
 
 // skipSecondRun ends a pair whose run on NEW has not begun, so that its run on OLD is not lost.
 func (g *gate) skipSecondRun() {
-	if n := len(g.inProgress); n > 0 && g.inProgress[n-1].runsBegun == 1 {
-		p := g.inProgress[n-1]
+	if p := g.halfBegun(); p != nil {
 		p.runsBegun++
 		g.runEnded(p, newSide, run.Result{Interrupted: true})
 	}
