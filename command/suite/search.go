@@ -51,6 +51,8 @@ type search struct {
 	interrupt func()
 	// refusedSettings has each [explore.Run.RefusedSettings] that was reported.
 	refusedSettings []string
+	// firstCut is the first run that the budget has cut, and that was not removed.
+	firstCut run.Result
 }
 
 // addSearchesOf adds a search for each system, if the file asks for searches.
@@ -280,33 +282,33 @@ func (x *search) recordStartedSettings() {
 	summary.Started[x.System] = x.Space.Started()
 }
 
-// explainNoRun says in the row of a search that its time ended before any run did, unless the row
-// has a better reason. The controls may have had all clusters until then.
-func (x *search) explainNoRun() {
-	row := x.night.rowOf(x.placeholder.Name)
-	if len(x.Outcomes) == 0 && row.Why == nil && !time.Now().Before(x.Campaign.Until) {
-		row.Why = []string{fmt.Sprintf("the budget of %v ran out while it waited for its first result",
-			x.night.opts.Budget)}
+// discardRun removes a run that ended early, or says why it stays; see [campaign.Campaign.Discard].
+func (x *search) discardRun(res run.Result) {
+	x.addPhases(res)
+	if note := x.Campaign.Discard(res); note != "" {
+		x.night.addNote("in the search of %s, %s", x.System, note)
+		if !x.firstCut.Cut {
+			x.firstCut = res
+		}
 	}
 }
 
-// discardRun removes a run that ended early, or says why it stays; see [campaign.Campaign.Discard].
-// If the search has no other runs, its row says so.
-func (x *search) discardRun(res run.Result) {
-	x.addPhases(res)
-	note := x.Campaign.Discard(res)
-	if note == "" {
-		return
-	}
-	x.night.addNote("in the search of %s, %s", x.System, note)
-	if row := x.night.rowOf(x.placeholder.Name); res.Cut && len(x.Outcomes) == 0 && row.Why == nil {
-		row.Why, row.Dir = []string{x.night.whyCut(res)}, res.Dir
+// explainNoRun says in the row of a search why it has no run, unless the row has a reason.
+func (x *search) explainNoRun() {
+	row, cut := x.night.rowOf(x.placeholder.Name), x.firstCut
+	switch {
+	case len(x.Outcomes) > 0 || row.Why != nil:
+	case cut.Cut:
+		row.Why, row.Dir = []string{x.night.whyCut(cut)}, cut.Dir
 		// A boot that has taken most of the run's time may hang, and then no budget helps.
-		row.Booting = res.Report == nil && res.Dir != "" && res.BootTime() > res.Took/2
+		row.Booting = cut.Report == nil && cut.Dir != "" && cut.BootTime() > cut.Took/2
 		if row.Booting {
 			row.Why = []string{fmt.Sprintf("after %v its cluster had not started, and the run was %s",
-				res.BootTime().Round(time.Second), res.CutWhile)}
+				cut.BootTime().Round(time.Second), cut.CutWhile)}
 		}
+	case !time.Now().Before(x.Campaign.Until): // the controls may have had all clusters until then
+		row.Why = []string{fmt.Sprintf("the budget of %v ran out while it waited for its first result",
+			x.night.opts.Budget)}
 	}
 }
 
