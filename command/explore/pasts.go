@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/command/explore/internal/scenario"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
@@ -65,9 +66,14 @@ func (s Space) generatePasts(n int) run.Plan {
 }
 
 // addCheckpoints asks for checkpoints around the last step of a plan with a liveness phase. That
-// step restarts all nodes, which may repair a node, or lose state.
+// step usually restarts all nodes, which may repair a node, or lose state. If followers forward
+// reads, it is the run's only evidence, so it must begin at a moment without faults.
 func (b *runBuilder) addCheckpoints(plan *nemesis.Schedule) {
-	if n := len(plan.Steps); n > 0 && slices.Contains(b.Workloads, api.Workload) {
-		plan.Steps[n-1].Checkpoint = string(api.Around)
+	if len(plan.Steps) == 0 || !slices.Contains(b.Workloads, api.Workload) {
+		return
 	}
+	if b.cfg.Workload == api.Workload {
+		*plan = scenario.EndAlone(*plan)
+	}
+	plan.Steps[len(plan.Steps)-1].Checkpoint = string(api.Around)
 }

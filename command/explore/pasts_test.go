@@ -3,6 +3,7 @@ package explore
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
@@ -64,6 +65,25 @@ func TestRandomRunsShareMixedWithTheOwnRequests(t *testing.T) {
 		}
 		if got[api.Workload] < 35 || got["mixed"] < 60 {
 			t.Errorf("with the fixed setting %q, the runs with several clients are %v", fixed, got)
+		}
+	}
+}
+
+// A store whose followers forward all reads gives no evidence in a run without such a step.
+func TestEveryRunOfTheOwnRequestsHasACheckpointBeforeAFault(t *testing.T) {
+	s := testSpace()
+	s.Faults = slices.DeleteFunc(s.Faults, func(f nemesis.Fault) bool { return f.Name() != "kill" })
+	s.Base.Workload, s.Base.Overlap, s.Base.TimeLimit = api.Workload, 1, 3*time.Second
+	s.Workloads = []string{api.Workload}
+	s.Fixed = fixing("workload", "time-limit", "max-concurrent-faults")
+	for i, in := range generateRuns(t, s, 200) {
+		last := in.steps[len(in.steps)-1]
+		isActive := func(step nemesis.Step) bool { // the nemesis takes closer times to be the same
+			return step.At+step.For > last.At-15*time.Millisecond
+		}
+		if last.Checkpoint != string(api.Around) ||
+			slices.ContainsFunc(in.steps[:len(in.steps)-1], isActive) {
+			t.Fatalf("run %d: got %+v", i, in.steps)
 		}
 	}
 }

@@ -55,6 +55,22 @@ func End(plan nemesis.Schedule, cluster Cluster, rng *rand.Rand) nemesis.Schedul
 	return plan.Number()
 }
 
+// EndAlone returns a plan whose last step begins after all other steps are healed. If that of plan
+// does not, it is repeated then.
+func EndAlone(plan nemesis.Schedule) nemesis.Schedule {
+	n := len(plan.Steps)
+	last, quiet := plan.Steps[n-1], time.Duration(0)
+	for _, s := range plan.Steps[:n-1] {
+		quiet = max(quiet, s.At+s.For+gap)
+	}
+	if last.At >= quiet {
+		return plan
+	}
+	last.At = max(quiet, last.At+last.For+gap)
+	plan.Steps = append(slices.Clip(plan.Steps), last)
+	return plan.Number()
+}
+
 // leaveMinimalQuorum injects a fault into the outsiders, the nodes outside a minimal quorum, and
 // then heals the active steps. The nemesis heals the outsiders only when clients are served, so the
 // quorum must serve alone. The fault may also hit non-voters that the cluster claims not to need.
