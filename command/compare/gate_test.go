@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/command/explore"
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/runtest"
@@ -78,6 +80,13 @@ func TestGateFindsTheOriginOfAFailure(t *testing.T) {
 			exit.Unknown, "OLD: no kill took effect"},
 		{"only NEW has no verdict", underFaults(valid, undecided), exit.Unknown,
 			"new in this build: no verdict"},
+		{"runs that only measure need compare no read", func(_ int, q run.Request) runtest.Run {
+			if q.Schedule == nil {
+				return runtest.Run{Results: []check.Result{
+					{Checker: "same-responses", Code: api.NotTwoStates, Reason: api.NotTwoStates}}}
+			}
+			return valid
+		}, exit.Valid, "MAY SHIP"},
 		{"only upgrades fail", func(_ int, q run.Request) runtest.Run {
 			if q.Config.UpgradeTo != "" {
 				return stale

@@ -141,6 +141,9 @@ func (g *gate) requestOn(side int, p run.Plan) (run.Request, error) {
 // runEnded records a run of a pair.
 func (g *gate) runEnded(p *pair, side int, res run.Result) {
 	p.runs[side], p.evidence[side] = res, g.evidenceOf(res)
+	if g.isForMeasuring(p) && onlyMeasures(res) {
+		p.evidence[side].Problems = nil
+	}
 	g.recordIdentity(side, p.plan, res)
 	p.keepNewRun = g.recordNotices(side, p.plan, res) || p.keepNewRun
 	if side == oldSide && p.plan.Config.UpgradeTo != "" {
@@ -157,6 +160,11 @@ func (g *gate) runEnded(p *pair, side int, res run.Result) {
 		g.startErr = cmp.Or(g.startErr, fmt.Errorf("%s: %w", g.sides[side].name, res.Failure))
 	}
 	g.countPairs()
+}
+
+// isForMeasuring reports whether a pair is made to compare speed or failover.
+func (g *gate) isForMeasuring(p *pair) bool {
+	return p.series == &g.speedSeries || p.series == &g.failover.series
 }
 
 // countPairs counts the pairs that have ended. It does so in the order in which the pairs began,
