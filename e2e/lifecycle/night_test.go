@@ -23,6 +23,9 @@ type nightResult struct {
 
 type nightFailure struct{ Title, State, Known, Dir string }
 
+// jobsFlag keeps a search from taking all CPUs, which would make the commands beside it undecided.
+const jobsFlag = "--jobs=2"
+
 // decide runs a command with a budget that grows while the result is UNKNOWN, and requires an exit
 // code. A dead end, which no budget resolves, fails the test too.
 func decide(t *testing.T, want int, budget time.Duration, command func(budgetFlag string) int) {
@@ -44,7 +47,7 @@ func (p *project) night(t *testing.T, args ...string) (int, nightResult) {
 	t.Helper()
 	p.nights++
 	args = append([]string{"suite", "nightly.yaml", fmt.Sprint("--seed=", p.nights),
-		"--budget-exhausted=unknown"}, args...)
+		"--budget-exhausted=unknown", jobsFlag}, args...)
 	if p.setup == restoredCache && p.nights > 1 {
 		p.keepOnlyCache(t)
 	}

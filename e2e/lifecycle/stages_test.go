@@ -16,6 +16,7 @@ import (
 // story is a project with what its maintainer has kept of the failure.
 type story struct {
 	*project
+	examples                   *examples
 	name, history, knownIssues string
 	// notes is a file that the maintainer added to the first failing run, and untouchedRun is a
 	// failing run without such a file.
@@ -46,7 +47,8 @@ func (s *story) firstNight(t *testing.T) (result nightResult) {
 	}
 	decide(t, exit.Invalid, s.budget(4), func(budgetFlag string) (code int) {
 		code, result = s.night(t, budgetFlag)
-		if s.failureIn(result).Title == s.failure {
+		isNotShrunk := func(f nightFailure) bool { return f.Title == s.failure }
+		if slices.ContainsFunc(result.Failures, isNotShrunk) { // each shard shrinks its own story
 			return exit.Unknown
 		}
 		return code
@@ -130,21 +132,36 @@ func (s *story) knownIssueHidesIt(t *testing.T) {
 }
 
 func (s *story) knownIssueHidesNoOtherKind(t *testing.T) {
-	var nights sync.WaitGroup
-	defer nights.Wait()
+	var checks sync.WaitGroup
+	defer checks.Wait()
 	for _, k := range kinds {
 		if k.setup = namespaces; k.failure == s.failure {
 			continue
 		}
-		nights.Go(func() {
+		checks.Go(func() {
 			t.Run(k.bug, func(t *testing.T) {
 				other := newProject(t, s.programs, k)
 				other.write(t, "known.yaml", s.knownIssues)
-				other.decidedNight(t, exit.Invalid, other.budget(1), "--known=known.yaml", "--jobs=1",
-					"--fail-fast")
+				other.write(t, "history.jsonl", s.examples.historyOf(t, other))
+				if code := other.run(t, "check", "history.jsonl", "--known=known.yaml"); code != exit.Invalid {
+					t.Errorf("exit code %d, want %d", code, exit.Invalid)
+				}
 			})
 		})
 	}
+}
+
+// examples has the history of a failing run of each kind, for all rows.
+type examples struct{ byBug sync.Map }
+
+// historyOf returns the history for the kind of a project, which runs a night if there is none yet.
+func (e *examples) historyOf(t *testing.T, p *project) string {
+	t.Helper()
+	history, _ := e.byBug.LoadOrStore(p.bug, sync.OnceValue(func() string {
+		f := p.failureIn(p.decidedNight(t, exit.Invalid, p.budget(1), "--jobs=1", "--fail-fast"))
+		return readFile(t, p.path(filepath.Join(f.Dir, "history.jsonl")))
+	}))
+	return history.(func() string)()
 }
 
 // gate compares two builds, requires an exit code, and returns the failures of NEW.
@@ -156,7 +173,7 @@ func (s *story) gate(
 		// The tolerance is wide, since other tests disturb the measurement of speed.
 		return s.run(t, slices.Concat([]string{"compare", s.program(old), s.program(candidate),
 			"--search", "--system=store.yaml", "--seed=1", "--tolerance=900%", "--runs-dir=" + candidate,
-			budgetFlag}, s.flags(), args)...)
+			jobsFlag, budgetFlag}, s.flags(), args)...)
 	})
 	var result struct{ Failures []struct{ Failure string } }
 	s.readJSON(t, candidate+"/compare/compare.json", &result)

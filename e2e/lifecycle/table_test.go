@@ -186,6 +186,7 @@ func skipInSample(t *testing.T) {
 func TestLifeOfAFailure(t *testing.T) {
 	skipUnlessRunnable(t)
 	programs := compile(t, slices.Concat(kinds, sample()))
+	examples := &examples{}
 	t.Run("running-cluster", func(t *testing.T) {
 		skipInSample(t)
 		t.Parallel()
@@ -194,7 +195,7 @@ func TestLifeOfAFailure(t *testing.T) {
 	for _, k := range sample() {
 		t.Run(k.build(), func(t *testing.T) {
 			t.Parallel()
-			s := &story{project: newProject(t, programs, k)}
+			s := &story{project: newProject(t, programs, k), examples: examples}
 			if k.withEarlierBug {
 				s.runSideBySide(t, twoBugStages)
 			} else if t.Run("a night finds it", s.found) {
