@@ -28,6 +28,7 @@ var directWriters = map[string]string{
 		dev/internal/overlay harness/store/pack.go`,
 	"it saves the user's own file": `command/doctor/corrections.go`,
 	"it runs inside the cluster": `node nemesis/agent harness/cluster/launcher
+		harness/cluster/sandbox simulation cmd/raftcheck/program/hidden.go
 		systems/described/internal/program/process.go`,
 }
 

@@ -10,12 +10,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
 )
 
 // localCluster is a cluster whose pods are started by one supervisor, process 1 of the run. A pod
@@ -58,7 +58,7 @@ func newCluster(cfg Config, spec cluster.Spec) (*localCluster, error) {
 		}
 	}
 	c := &localCluster{cfg: cfg, spec: spec, log: cfg.Log.With("run", spec.Run),
-		Set: pod.NewSet(spec, subnet())}
+		Set: pod.NewSet(spec, sandbox.Subnet())}
 	if c.runDir, err = makeRunDir(cfg.Dir, spec.Run); err != nil {
 		return nil, err
 	}
@@ -97,10 +97,8 @@ func findProgram(path string) (string, error) {
 func (c *localCluster) prepare() error {
 	var groups []controlGroup
 	for _, n := range c.nodes {
-		for _, dir := range []string{"root", filepath.Join("disk", dataName)} {
-			if err := os.MkdirAll(filepath.Join(n.dir, dir), 0o755); err != nil {
-				return err
-			}
+		if err := errors.Join(os.MkdirAll(n.root(), 0o755), n.disk().Wipe()); err != nil {
+			return err
 		}
 		n.group = makeGroup(c.spec.Run, string(n.ID()))
 		groups = append(groups, n.group)
@@ -118,9 +116,9 @@ func (c *localCluster) up(ctx context.Context) error {
 		}
 	}
 	c.supervisor, err = startSupervisor(ctx, append(slices.Clone(c.cfg.Fabric), c.spec.Run),
-		helperEnvironment(c.spec.Run))
+		sandbox.HelperEnvironment(c.spec.Run))
 	if err != nil {
-		return &Error{Problem: "make namespaces", Err: err, Advice: namespaceAdvice()}
+		return &Error{Problem: "make namespaces", Err: err, Advice: sandbox.Advice()}
 	}
 	// Start the nodes only after the network of every pod is ready.
 	if err := pod.Each(ctx, c.All(), func(ctx context.Context, p *pod.Pod) error {
@@ -131,16 +129,6 @@ func (c *localCluster) up(ctx context.Context) error {
 	return pod.Each(ctx, c.Pods(c.Nodes()...), func(ctx context.Context, p *pod.Pod) error {
 		return p.Boot(ctx)
 	})
-}
-
-// hostsFile returns the text of /etc/hosts.
-func (c *localCluster) hostsFile() string {
-	var b strings.Builder
-	b.WriteString("127.0.0.1 localhost\n")
-	for _, n := range c.nodes {
-		fmt.Fprintf(&b, "%s %s\n", n.Node.Addr, n.ID())
-	}
-	return b.String()
 }
 
 // Collect implements [cluster.Cluster]. Besides the logs it writes the last output of each agent,
@@ -226,8 +214,9 @@ func (c *localCluster) Driver(ctx context.Context) (io.ReadWriteCloser, error) {
 	}
 	defer closeAll(childEnds)
 	err = c.supervisor.startProcess(ctx, request{Op: opDriver, Name: fmt.Sprintf("driver%d", i+1),
-		Addr: hostAddr(pod.FirstDriver + i), Argv: c.cfg.Driver, Nodes: len(c.nodes),
-		Program: c.cfg.DriverProgram, Env: environment(c.spec.Run),
+		Addr: hostAddr(pod.FirstDriver + i), Nodes: len(c.nodes),
+		Process: sandbox.Process{Program: c.cfg.DriverProgram, Argv: c.cfg.Driver,
+			Env: sandbox.Environment(c.spec.Run)},
 	}, func(event) {}, childEnds...)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start the client driver: %w", err), s.Close())

@@ -24,7 +24,10 @@ import (
 	"log/slog"
 	"net/netip"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
+	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 // Config configures local clusters.
@@ -66,9 +69,27 @@ func (e *Error) Unwrap() error { return e.Err }
 // Hint returns the advice.
 func (e *Error) Hint() string { return e.Advice }
 
-// subnet returns the network of a run. All runs use the same network, since it exists only within
-// the run.
-func subnet() netip.Prefix { return netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 83}), 24) }
+// CheckSpec returns an error if a cluster cannot run in sandboxes.
+func CheckSpec(spec cluster.Spec) error {
+	if err := pod.Validate(spec); err != nil {
+		return err
+	}
+	if spec.Keep {
+		return &Error{Problem: "a local cluster cannot be kept: it stops when raftcheck exits",
+			Advice: "leave out --keep, or use --runtime docker"}
+	}
+	example := sut.Node{ID: "n1", Addr: hostAddr(pod.FirstNode)}
+	cmd := spec.System.Command(example, []sut.Node{example})
+	if cmd.User != "" || cmd.Unconfined || len(cmd.Writable) > 0 {
+		return &Error{Problem: "the system uses node settings that work only in containers",
+			Advice: "use --runtime docker, or remove node.user, node.writable and node.unconfined"}
+	}
+	if !pod.IsClosed(spec) {
+		return &Error{Problem: "nodes in namespaces cannot reach other hosts",
+			Advice: `use --runtime docker, or remove "network: open"`}
+	}
+	return nil
+}
 
 // hostAddr returns the nth address in the network of a run.
-func hostAddr(n int) netip.Addr { return pod.Address(subnet(), n) }
+func hostAddr(n int) netip.Addr { return pod.Address(sandbox.Subnet(), n) }

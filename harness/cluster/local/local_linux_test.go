@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/clustertest"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
@@ -298,7 +299,8 @@ func TestHalfFrozen(t *testing.T) {
 
 func TestProcessesInheritTheTimerSlack(t *testing.T) {
 	_, rt, _ := program(t)
-	f, err := startSupervisor(t.Context(), append(rt.cfg.Fabric, "slack"), helperEnvironment("slack"))
+	f, err := startSupervisor(t.Context(), append(rt.cfg.Fabric, "slack"),
+		sandbox.HelperEnvironment("slack"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,18 +1,17 @@
 package local
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
@@ -44,11 +43,11 @@ func (n *node) startAgent(ctx context.Context) error {
 	}
 	defer closeAll(childEnds)
 	n.agentStreams = s
+	spec := n.Sandbox()
+	spec.Root, spec.Disk = n.root(), n.disk()
 	err = n.c.supervisor.startProcess(ctx, request{Op: opPod, Name: string(n.ID()), Addr: n.Node.Addr,
-		Nodes: len(n.c.nodes), Argv: n.c.cfg.Pod, Env: helperEnvironment(n.c.spec.Run),
-		Pod: &podSpec{Name: string(n.ID()), Root: filepath.Join(n.dir, "root"),
-			Disk: filepath.Join(n.dir, "disk"), Program: n.program(), Next: n.c.spec.Next,
-			Hosts: n.c.hostsFile()},
+		Process: sandbox.Process{Argv: n.c.cfg.Pod, Env: sandbox.HelperEnvironment(n.c.spec.Run)},
+		Nodes:   len(n.c.nodes), Pod: &spec,
 	}, func(event) {}, childEnds...)
 	if err != nil {
 		return err
@@ -60,8 +59,20 @@ func (n *node) startAgent(ctx context.Context) error {
 	return n.openDisk(ctx, false)
 }
 
-// program returns the path of the program that the node runs until it is upgraded.
-func (n *node) program() string { return cmp.Or(n.c.spec.Images[n.ID()], n.c.spec.Image) }
+func (n *node) root() string       { return filepath.Join(n.dir, "root") }
+func (n *node) disk() sandbox.Disk { return sandbox.Disk(filepath.Join(n.dir, "disk")) }
+
+// writeFiles writes the files of cmd, unless the node has them already.
+func (n *node) writeFiles(ctx context.Context, cmd sut.Command) error {
+	hasData, err := n.disk().Write(cmd.Files, n.files, cmd.DataDir)
+	if err != nil {
+		return err
+	}
+	if n.files = cmd.Files; hasData {
+		return n.openDisk(ctx, false) // so that the files count as synced
+	}
+	return nil
+}
 
 // Start implements [pod.Runner].
 func (n *node) Start(ctx context.Context, s pod.Start) (started bool, err error) {
@@ -103,9 +114,9 @@ func (n *node) Exec(ctx context.Context, s pod.Start, env map[string]string, out
 		pipes.Close()
 		ended(e)
 	}
-	data := podData
+	data := sandbox.Data
 	if n.c.spec.Disk {
-		data = podFaultFS // use the node's mount, so that the command shares its page cache
+		data = sandbox.FaultFS // use the node's mount, so that the command shares its page cache
 	}
 	return n.launch(ctx, s, env, data, w, w)
 }
@@ -115,29 +126,14 @@ func (n *node) Exec(ctx context.Context, s pod.Start, env map[string]string, out
 func (n *node) launch(
 	ctx context.Context, s pod.Start, extraEnv map[string]string, data string, streams ...*os.File,
 ) error {
-	env := append(environment(n.c.spec.Run), "HOSTNAME="+string(n.ID()))
-	for _, variables := range []map[string]string{pod.Env(s.Command.Env, nil), extraEnv} {
-		for _, name := range slices.Sorted(maps.Keys(variables)) {
-			env = append(env, name+"="+variables[name])
-		}
-	}
-	program, name := podProgram, filepath.Base(n.program())
-	if s.Next {
-		program, name = podNext, filepath.Base(n.c.spec.Next)
-	}
-	if err := s.Action.CheckShell([]string{name}, s.Command.Args); err != nil {
+	process, err := n.Process(s, extraEnv)
+	if err != nil {
 		return err
-	}
-	argv := s.Action.CommandLine([]string{name}, s.Command.Args)
-	if argv[0] != name {
-		program = argv[0]
 	}
 	n.SetDirs(wire.UsageArgs{Data: s.Command.DataDir})
 	oomKillsBefore := n.group.oomKills()
-	return n.c.supervisor.startProcess(ctx, request{Op: opNode, Name: string(n.ID()), Program: program,
-		Argv: argv, Env: env, Files: filesToMount(s.Command),
-		DataDir: s.Command.DataDir, Data: data, Tasks: n.group.taskFiles(), Group: n.group.Unified,
-		WorkDir: s.Command.WorkDir, StartStopped: s.Stopped,
+	return n.c.supervisor.startProcess(ctx, request{Op: opNode, Name: string(n.ID()), Process: process,
+		Data: data, Tasks: n.group.taskFiles(), Group: n.group.Unified, StartStopped: s.Stopped,
 	}, func(ev event) {
 		s.Ended(pod.End{At: ev.At, Code: ev.Code, OOM: n.group.oomKills() > oomKillsBefore})
 	}, streams...)
@@ -171,15 +167,12 @@ func (n *node) Limit(_ context.Context, l cluster.Limits) error { return n.group
 // the node. The node's namespace is a copy of the agent's, so the disk is ready when the node
 // starts, and the mount disappears with the node's last process.
 
-// podData is the directory with the node's files, as the agent sees it.
-const podData = podDisk + "/" + dataName
-
 // openDisk prepares the disk for faults, if the spec asks for that.
 func (n *node) openDisk(ctx context.Context, wipe bool) error {
 	if !n.c.spec.Disk {
 		return nil
 	}
-	err := n.Agent.DiskOpen(ctx, wire.DiskArgs{Backing: podData, Wipe: wipe, Here: true})
+	err := n.Agent.DiskOpen(ctx, wire.DiskArgs{Backing: sandbox.Data, Wipe: wipe, Here: true})
 	if err != nil {
 		return fmt.Errorf("prepare its disk for faults: %w", n.Explain(err))
 	}
@@ -189,12 +182,12 @@ func (n *node) openDisk(ctx context.Context, wipe bool) error {
 // mountDisk prepares the disk for the next start, and returns its path in the pod.
 func (n *node) mountDisk(ctx context.Context) (string, error) {
 	if !n.c.spec.Disk {
-		return podData, nil
+		return sandbox.Data, nil
 	}
-	if err := n.Agent.DiskMount(ctx, wire.DiskArgs{Target: podFaultFS, Here: true}); err != nil {
+	if err := n.Agent.DiskMount(ctx, wire.DiskArgs{Target: sandbox.FaultFS, Here: true}); err != nil {
 		return "", fmt.Errorf("mount its disk: %w", n.Explain(err))
 	}
-	return podFaultFS, nil
+	return sandbox.FaultFS, nil
 }
 
 // Wipe implements [pod.Runner].
@@ -203,6 +196,5 @@ func (n *node) Wipe(ctx context.Context) error {
 	if n.c.spec.Disk {
 		return n.openDisk(ctx, true)
 	}
-	data := filepath.Join(n.dir, "disk", dataName) // the path as this process sees it
-	return errors.Join(os.RemoveAll(data), os.Mkdir(data, 0o755))
+	return n.disk().Wipe()
 }

@@ -3,6 +3,8 @@ package local
 import (
 	"net/netip"
 	"time"
+
+	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
 )
 
 // The requests of the harness to the supervisor are JSON objects, one in each packet of a SEQPACKET
@@ -27,21 +29,11 @@ type request struct {
 	Addr netip.Addr `json:"addr,omitzero"`
 	// Nodes is the number of nodes, including spares.
 	Nodes int `json:"nodes,omitempty"`
-	// Argv is the command, Env its whole environment.
-	Argv []string `json:"argv"`
-	Env  []string `json:"env"`
-	// Program is the file that Argv[0] is executed from.
-	Program string `json:"program,omitempty"`
+	sandbox.Process
 	// Pod describes the pod to set up. It is nil unless Op is opPod.
-	Pod *podSpec `json:"pod,omitempty"`
-	// WorkDir is the working directory of a node; empty for the root.
-	WorkDir string `json:"work_dir,omitempty"`
-	// DataDir is the path at which a node expects its data; it may be empty. Data is the directory
-	// in the pod that is mounted at DataDir.
-	DataDir string `json:"data_dir,omitempty"`
-	Data    string `json:"data,omitempty"`
-	// Files are the paths at which files of the directory filesName are mounted.
-	Files []string `json:"files,omitempty"`
+	Pod *sandbox.Spec `json:"pod,omitempty"`
+	// Data is the directory in the pod that is mounted at DataDir.
+	Data string `json:"data,omitempty"`
 	// Tasks lists the tasks files of cgroup v1 that the node's process joins; Group is its directory
 	// in cgroup v2, or empty.
 	Tasks []string `json:"tasks,omitempty"`
@@ -58,31 +50,3 @@ type event struct {
 	// Code is the exit code, or 128 plus the number of the signal that ended the process.
 	Code int `json:"code"`
 }
-
-// podSpec describes how a pod sets up its namespaces, see [Pod].
-type podSpec struct {
-	Name string `json:"name"`
-	// Root is an empty directory on which the pod's root is mounted.
-	Root string `json:"root"`
-	// Disk is the directory with the node's data, and Program is its program. Next is the program to
-	// which it can be upgraded; empty for none.
-	Disk    string `json:"disk"`
-	Program string `json:"program"`
-	Next    string `json:"next,omitempty"`
-	// Hosts is the text of /etc/hosts.
-	Hosts string `json:"hosts"`
-}
-
-// The paths of raftcheck's own files in a pod.
-const (
-	podDir     = "/raftcheck"
-	podDisk    = podDir + "/disk"
-	podProgram = podDir + "/node"
-	podNext    = podDir + "/next"
-	// dataName is the directory on the disk that is mounted at a node's DataDir.
-	dataName = "data"
-	// filesName is the directory on the disk with the node's files that are outside its DataDir.
-	filesName = "files"
-	// podFaultFS is where the node's data is mounted through the file system that injects faults.
-	podFaultFS = podDir + "/broken"
-)

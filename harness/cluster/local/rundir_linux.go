@@ -18,6 +18,7 @@ import (
 	"github.com/gofrs/flock"
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
 	"github.com/raftcheck/raftcheck/internal/files/owned"
 )
 
@@ -211,7 +212,7 @@ func (d *runDir) claimIfDead() bool {
 // reaperCommand returns the command that runs this program as the reaper of a run.
 func reaperCommand(argv []string, run string) *exec.Cmd {
 	return &exec.Cmd{Path: selfExe, Args: append(slices.Clone(argv), run),
-		Env: append(os.Environ(), skipProcessScan)}
+		Env: append(os.Environ(), sandbox.SkipProcessScan)}
 }
 
 // Guard is the main function of the reaper, the process that cleans up after a run. It reads its

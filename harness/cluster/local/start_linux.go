@@ -1,18 +1,16 @@
 package local
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
 	"github.com/raftcheck/raftcheck/internal/host/process"
 	"github.com/raftcheck/raftcheck/internal/host/thread"
 )
@@ -23,6 +21,20 @@ const podNamespaces = unix.CLONE_NEWPID | unix.CLONE_NEWNET | unix.CLONE_NEWNS |
 
 // selfExe is the running program, even if its file has been replaced.
 const selfExe = "/proc/self/exe"
+
+// Pod prepares the current namespaces for a node; see [sandbox.Build]. arg is the JSON description
+// that the supervisor passes on the command line. The caller then runs the agent.
+func Pod(arg string) error {
+	var spec sandbox.Spec
+	if err := json.Unmarshal([]byte(arg), &spec); err != nil {
+		return fmt.Errorf("pod: %w", err)
+	}
+	if os.Getpid() != 1 {
+		return errors.New("this internal command must run as process 1 of a node's namespaces; only " +
+			"raftcheck starts it")
+	}
+	return sandbox.Build(spec, sandbox.MountProc)
+}
 
 // startPod starts a pod and connects it to the bridge.
 func (s *supervisor) startPod(req request, files []*os.File) (*exec.Cmd, error) {
@@ -66,7 +78,7 @@ func (s *supervisor) startDriver(req request, files []*os.File) (*exec.Cmd, erro
 		SysProcAttr: &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWNET, Setsid: true},
 	}
 	err := thread.Discard(func() error {
-		if err := dropPrivileges(); err != nil {
+		if err := sandbox.DropPrivileges(); err != nil {
 			return err
 		}
 		return cmd.Start()
@@ -87,8 +99,7 @@ func (s *supervisor) startNode(req request, stdout, stderr *os.File) (*exec.Cmd,
 		return nil, fmt.Errorf("start node %s: it has no agent", req.Name)
 	}
 	cmd := &exec.Cmd{
-		Path: req.Program, Args: req.Argv, Env: req.Env, Dir: cmp.Or(req.WorkDir, "/"),
-		Stdout: stdout, Stderr: stderr,
+		Args: req.Argv, Env: req.Env, Stdout: stdout, Stderr: stderr,
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true, Ptrace: req.StartStopped},
 	}
 	err := thread.Discard(func() error {
@@ -97,19 +108,15 @@ func (s *supervisor) startNode(req request, stdout, stderr *os.File) (*exec.Cmd,
 			return err
 		}
 		defer closeGroup()
-		if err := enterPod(agentPID); err != nil {
+		if err := thread.Enter(agentPID, "ipc", "uts", "net", "pid", "mnt"); err != nil {
 			return err
 		}
-		if err := mountFiles(req.Files); err != nil {
+		if cmd.Path, cmd.Dir, err = req.Enter(req.Data); err != nil {
 			return err
 		}
-		if err := mountData(req.DataDir, req.Data, cmd.Dir); err != nil {
+		if err := sandbox.DropPrivileges(); err != nil {
 			return err
 		}
-		if err := dropPrivileges(); err != nil {
-			return err
-		}
-		cmd.Path = lookPath(cmd)
 		if err := cmd.Start(); err != nil || !req.StartStopped {
 			return err
 		}
@@ -122,20 +129,6 @@ func (s *supervisor) startNode(req request, stdout, stderr *os.File) (*exec.Cmd,
 		return nil, fmt.Errorf("start node %s: %w", req.Name, err)
 	}
 	return cmd, nil
-}
-
-// lookPath resolves the program of cmd in the PATH of cmd, among the files that this thread sees.
-func lookPath(cmd *exec.Cmd) string {
-	for _, variable := range cmd.Environ() {
-		if dirs, ok := strings.CutPrefix(variable, "PATH="); ok && !strings.Contains(cmd.Path, "/") {
-			for _, dir := range filepath.SplitList(dirs) {
-				if path, err := exec.LookPath(dir + "/" + cmd.Path); err == nil {
-					return path
-				}
-			}
-		}
-	}
-	return cmd.Path
 }
 
 // enterGroups moves this thread into control groups, which the process that it starts inherits
@@ -156,61 +149,4 @@ func enterGroups(req request, attr *syscall.SysProcAttr) (closeGroup func(), err
 		closeGroup = func() { _ = unix.Close(fd) }
 	}
 	return closeGroup, nil
-}
-
-// enterPod moves this thread into the namespaces of a pod. The mount namespace is a copy, so that
-// mounts for one process disappear with it.
-func enterPod(agentPID int) error {
-	if err := thread.Enter(agentPID, "ipc", "uts", "net", "pid", "mnt"); err != nil {
-		return err
-	}
-	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
-		return fmt.Errorf("copy the mount namespace: %w", err)
-	}
-	return nil
-}
-
-// mountData prepares the mounts of the process that this thread starts next. It mounts the
-// directory data at dir, unless dir is empty, creates workDir, hides the rest of the disk, and
-// makes the root read-only.
-func mountData(dir, data, workDir string) error {
-	if dir != "" {
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return fmt.Errorf("create the data directory: %w", err)
-		}
-		if err := bind(data, dir); err != nil {
-			return err
-		}
-	}
-	if err := os.MkdirAll(workDir, 0o755); err != nil {
-		return fmt.Errorf("create the working directory: %w", err)
-	}
-	for _, mountPoint := range []string{podDisk, podFaultFS} {
-		err := unix.Unmount(mountPoint, unix.MNT_DETACH)
-		// podFaultFS is mounted only if the disk supports faults.
-		isUnused := mountPoint == podFaultFS && (err == unix.EINVAL || err == unix.ENOENT)
-		if err != nil && !isUnused {
-			return fmt.Errorf("unmount %s: %w", mountPoint, err)
-		}
-	}
-	err := unix.Mount("", "/", "", unix.MS_REMOUNT|unix.MS_BIND|unix.MS_RDONLY, "")
-	if err != nil {
-		return fmt.Errorf("make the root read-only: %w", err)
-	}
-	return nil
-}
-
-// dropPrivileges permanently removes all privileges from the program that this thread executes
-// next. The thread itself keeps its privileges.
-func dropPrivileges() error {
-	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
-		return fmt.Errorf("disable new privileges: %w", err)
-	}
-	for c := uintptr(0); c <= unix.CAP_LAST_CAP; c++ {
-		err := unix.Prctl(unix.PR_CAPBSET_DROP, c, 0, 0, 0)
-		if err != nil && err != unix.EINVAL { // the kernel may not know all capabilities
-			return fmt.Errorf("drop capability %d: %w", c, err)
-		}
-	}
-	return nil
 }

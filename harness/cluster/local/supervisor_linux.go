@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
 	"github.com/raftcheck/raftcheck/internal/host/process"
 )
 
@@ -62,20 +63,14 @@ type supervisor struct {
 
 // prepare sets up the supervisor's own namespaces.
 func (s *supervisor) prepare() error {
-	if os.Getpid() != 1 {
-		return errors.New(
-			"this internal command must run as process 1 of its own namespaces; only raftcheck starts it")
-	}
-	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
-		return fmt.Errorf("make all mounts private: %w", err)
-	}
-	if err := mountProc("/proc"); err != nil {
+	if err := sandbox.Isolate(); err != nil {
 		return err
 	}
 	// Give each network namespace created here its own table of connections. Otherwise listing the
 	// connections of a node takes tens of milliseconds, since the kernel searches the table of the
 	// whole machine.
-	if err := setSysctls(map[string]string{"net.ipv4.tcp_child_ehash_entries": "16384"}); err != nil {
+	err := sandbox.SetSysctls(map[string]string{"net.ipv4.tcp_child_ehash_entries": "16384"})
+	if err != nil {
 		return err
 	}
 	return makeBridge()

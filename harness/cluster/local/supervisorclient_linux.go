@@ -9,33 +9,15 @@ import (
 	"os/exec"
 	"runtime"
 	"sync"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
+	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
 	"github.com/raftcheck/raftcheck/internal/host/process"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
-
-// runNamespaces are the namespaces that each run has.
-const runNamespaces = unix.CLONE_NEWPID | unix.CLONE_NEWNS | unix.CLONE_NEWNET |
-	unix.CLONE_NEWIPC | unix.CLONE_NEWUTS
-
-// supervisorAttributes puts a process into new namespaces. Without root, a user namespace is
-// created first, in which the process is root. The process is killed when the thread that started
-// it ends.
-func supervisorAttributes() *syscall.SysProcAttr {
-	attr := &syscall.SysProcAttr{Cloneflags: runNamespaces, Setsid: true,
-		Pdeathsig: syscall.SIGKILL}
-	if uid := os.Geteuid(); uid != 0 {
-		attr.Cloneflags |= unix.CLONE_NEWUSER
-		attr.UidMappings = []syscall.SysProcIDMap{{HostID: uid, Size: 1}}
-		attr.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getegid(), Size: 1}}
-	}
-	return attr
-}
 
 // supervisorClient is the harness's connection to the supervisor, process 1 of a run.
 type supervisorClient struct {
@@ -64,7 +46,7 @@ func startSupervisor(ctx context.Context, argv, env []string) (*supervisorClient
 	}
 	c := &supervisorClient{conn: conn, stderr: &tail.Buffer{}, ended: make(chan struct{})}
 	c.cmd = &exec.Cmd{Path: selfExe, Args: argv, Env: env, Stderr: c.stderr,
-		ExtraFiles: []*os.File{childEnd}, SysProcAttr: supervisorAttributes()}
+		ExtraFiles: []*os.File{childEnd}, SysProcAttr: sandbox.Attributes()}
 	if err := c.start(); err != nil {
 		conn.Close()
 		return nil, err

@@ -35,11 +35,16 @@ func (p *Pipes) Open() (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.Add(r)
+	return w, nil
+}
+
+// Add takes over the read end of a pipe, which must not block.
+func (p *Pipes) Add(r *os.File) {
 	p.mu.Lock()
 	p.pipes[r] = &Lines{Log: p.log}
 	p.mu.Unlock()
 	p.copiers.Go(func() { p.copy(r) })
-	return w, nil
 }
 
 // copy copies lines until the pipe ends.

@@ -1,12 +1,13 @@
-package local
+package sandbox
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -14,26 +15,20 @@ import (
 	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 )
 
-// Pod prepares the current namespaces for a node: it sets up the root directory, the host name and
-// /proc. arg is the JSON description that the supervisor passes on the command line. The caller
-// then runs the agent. Pod changes the root and the working directory, so earlier paths are no
-// longer valid.
-func Pod(arg string) error {
-	var spec podSpec
-	if err := json.Unmarshal([]byte(arg), &spec); err != nil {
-		return fmt.Errorf("pod: %w", err)
-	}
-	if os.Getpid() != 1 {
-		return errors.New("this internal command must run as process 1 of a node's namespaces; only " +
-			"raftcheck starts it")
-	}
+// Build prepares the namespaces of this thread for a node: it sets up the host name and the root
+// directory. mountProc is [MountProc] in a process of the node's PID namespace. Build changes the
+// root and the working directory, so earlier paths are no longer valid.
+func Build(spec Spec, mountProc func(target string) error) error {
 	if err := unix.Sethostname([]byte(spec.Name)); err != nil {
 		return fmt.Errorf("set the host name: %w", err)
 	}
-	if err := buildRoot(spec); err != nil {
+	if err := SetSysctls(sysctls()); err != nil {
+		return err
+	}
+	if err := buildRoot(spec, mountProc); err != nil {
 		return fmt.Errorf("create the root directory of %s: %w", spec.Name, err)
 	}
-	return setSysctls(podSysctls())
+	return nil
 }
 
 // sharedDirs returns the directories of the host that a node may read. Programs that are not static
@@ -42,8 +37,13 @@ func sharedDirs() []string {
 	return []string{"/bin", "/etc", "/lib", "/lib32", "/lib64", "/nix", "/opt", "/sbin", "/usr"}
 }
 
+// Has reports whether every sandbox has a directory of the root, either its own or the host's.
+func Has(dir string) bool {
+	return slices.Contains(append(sharedDirs(), "/dev", "/proc", "/tmp", Dir, coverage.Dir), dir)
+}
+
 // buildRoot creates the root directory in a tmpfs at spec.Root and changes to it.
-func buildRoot(spec podSpec) error {
+func buildRoot(spec Spec, mountProc func(string) error) error {
 	root := spec.Root
 	if err := unix.Mount("raftcheck", root, "tmpfs", unix.MS_NOSUID, "mode=755"); err != nil {
 		return fmt.Errorf("mount a tmpfs: %w", err)
@@ -56,11 +56,21 @@ func buildRoot(spec podSpec) error {
 	if err := buildDevices(filepath.Join(root, "dev")); err != nil {
 		return err
 	}
-	if err := mountPodFiles(spec); err != nil {
+	if err := mountOwnFiles(spec); err != nil {
 		return err
 	}
 	for _, dir := range []string{"/tmp", coverage.Dir} {
 		if err := mountTemporary(root + dir); err != nil {
+			return err
+		}
+	}
+	for _, path := range slices.Sorted(maps.Keys(spec.Shared)) {
+		if err := share(spec.Shared[path], root+path); err != nil {
+			return err
+		}
+	}
+	for _, path := range slices.Sorted(maps.Keys(spec.Writable)) {
+		if err := bindFile(spec.Writable[path], root+path); err != nil {
 			return err
 		}
 	}
@@ -74,17 +84,17 @@ func buildRoot(spec podSpec) error {
 	return pivotRoot(root)
 }
 
-// mountPodFiles mounts the pod's own files: its disk, the node's program, and the names of its
+// mountOwnFiles mounts the node's own files: its disk, the node's program, and the names of its
 // peers.
-func mountPodFiles(spec podSpec) error {
-	disk := spec.Root + podDisk
+func mountOwnFiles(spec Spec) error {
+	disk := spec.Root + diskDir
 	if err := os.MkdirAll(disk, 0o755); err != nil {
 		return err
 	}
-	if err := bind(spec.Disk, disk); err != nil {
+	if err := bind(string(spec.Disk), disk); err != nil {
 		return err
 	}
-	for target, program := range map[string]string{podProgram: spec.Program, podNext: spec.Next} {
+	for target, program := range map[string]string{programFile: spec.Program, nextFile: spec.Next} {
 		if program == "" {
 			continue
 		}
@@ -97,7 +107,7 @@ func mountPodFiles(spec podSpec) error {
 	}
 	// Without a name server, lookups go to localhost, where the agent sees them.
 	for name, text := range map[string]string{"/hosts": spec.Hosts, "/resolv.conf": ""} {
-		own, shared := spec.Root+podDir+name, spec.Root+"/etc"+name
+		own, shared := spec.Root+Dir+name, spec.Root+"/etc"+name
 		if !exists(shared) {
 			continue // nothing to mount over
 		}
@@ -126,7 +136,7 @@ func share(path, target string) error {
 	case !info.IsDir():
 		err = bindFile(path, target)
 	default:
-		if err = os.Mkdir(target, 0o755); err == nil {
+		if err = os.MkdirAll(target, 0o755); err == nil {
 			err = bind(path, target)
 		}
 	}
@@ -134,6 +144,11 @@ func share(path, target string) error {
 		return err
 	}
 	return makeReadOnly(target)
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
 }
 
 // bind mounts a file or directory at another path, with what is mounted below it.
@@ -198,8 +213,8 @@ func buildDevices(dev string) error {
 	return os.Symlink("/proc/self/fd", filepath.Join(dev, "fd"))
 }
 
-// mountProc mounts a /proc for this process namespace.
-func mountProc(target string) error {
+// MountProc mounts a /proc for this process namespace.
+func MountProc(target string) error {
 	err := unix.Mount("proc", target, "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, "")
 	if err != nil {
 		return fmt.Errorf("mount %s: %w", target, err)
@@ -222,8 +237,8 @@ func pivotRoot(root string) error {
 	return os.Chdir("/")
 }
 
-// podSysctls returns the settings of the pod's network namespace.
-func podSysctls() map[string]string {
+// sysctls returns the settings of a node's network namespace.
+func sysctls() map[string]string {
 	return map[string]string{
 		// A slow link sends packets through another device than the device on which replies arrive,
 		// so reverse path filtering must be loose.
@@ -240,9 +255,9 @@ func podSysctls() map[string]string {
 	}
 }
 
-// setSysctls changes settings of this process's network namespace. It ignores settings that the
+// SetSysctls changes settings of this process's network namespace. It ignores settings that the
 // kernel does not have.
-func setSysctls(values map[string]string) error {
+func SetSysctls(values map[string]string) error {
 	for name, value := range values {
 		path := "/proc/sys/" + strings.ReplaceAll(name, ".", "/")
 		err := os.WriteFile(path, []byte(value), 0)
