@@ -40,9 +40,7 @@ func (p *processes) signalFirst(ctx context.Context, name string) (any, error) {
 	}
 	first, sig := all[0], unix.SignalNum("SIG"+name)
 	if len(all) > 1 && isShellWithoutTrap(first.PID, sig) {
-		return nil, wire.Errorf(wire.Refused, "the node's first process is a shell (%s), which would "+
-			"not pass the signal %s on to the store; start the store with exec, or trap the signal",
-			first.Name, name)
+		return nil, action.ShellRefusal(first.Name, name)
 	}
 	return nil, unix.Kill(first.PID, sig)
 }

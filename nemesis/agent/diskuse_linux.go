@@ -1,19 +1,18 @@
 package agent
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"syscall"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/crashfs"
+	"github.com/raftcheck/raftcheck/nemesis/agent/logfile"
 )
 
 const (
@@ -39,7 +38,7 @@ func (m *meter) diskUse(pid int, args wire.UsageArgs) *uint64 {
 	w := diskWalk{deadline: time.Now().Add(maxWalkTime), linked: map[[2]uint64]bool{}}
 	err := w.addDir(data, false)
 	for _, dir := range args.Volumes {
-		err = errors.Join(err, w.addDir(filepath.Join(root, dir), logName.MatchString(dir)))
+		err = errors.Join(err, w.addDir(filepath.Join(root, dir), logfile.Name.MatchString(dir)))
 	}
 	m.nextWalk = time.Now().Add(time.Duration(w.entries) * time.Second / entriesPerSecond)
 	if err != nil {
@@ -56,10 +55,8 @@ type diskWalk struct {
 	linked   map[[2]uint64]bool // hard-linked files already counted, by device and inode
 }
 
-// logName matches the names of files and directories that may have diagnostic output.
-var logName = regexp.MustCompile(`(?i)log|trace|std(out|err)|\.(out|err|txt|jsonl)\b`)
-
-// addDir adds the files below dir. inLogs is true if dir or one of its parents matches logName.
+// addDir adds the files below dir. inLogs is true if dir or one of its parents matches
+// logfile.Name.
 func (w *diskWalk) addDir(dir string, inLogs bool) error {
 	f, err := os.OpenFile(dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if errors.Is(err, syscall.ENOTDIR) { // a volume may be a single file
@@ -80,7 +77,8 @@ func (w *diskWalk) addDir(dir string, inLogs bool) error {
 			return errors.New("too many files")
 		}
 		for _, info := range batch {
-			err := w.add(filepath.Join(dir, info.Name()), info, inLogs || logName.MatchString(info.Name()))
+			err := w.add(filepath.Join(dir, info.Name()), info,
+				inLogs || logfile.Name.MatchString(info.Name()))
 			if err != nil && !errors.Is(err, fs.ErrNotExist) { // the node may delete files meanwhile
 				return err
 			}
@@ -115,13 +113,7 @@ func isText(path string) bool {
 		return true // an unreadable file is assumed to be a log
 	}
 	defer f.Close()
-	return beginsWithText(f)
-}
-
-func beginsWithText(f *os.File) bool {
-	var head [256]byte
-	n, _ := f.ReadAt(head[:], 0)
-	return !bytes.ContainsFunc(head[:n], func(r rune) bool { return r < '\t' })
+	return logfile.BeginsWithText(f)
 }
 
 // openUnnoticed opens a file for reading. It leaves the access time unchanged, because [wasRead]

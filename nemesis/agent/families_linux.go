@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
+	"github.com/raftcheck/raftcheck/nemesis/agent/logfile"
 )
 
 // newFamilies returns every family of faults. None changes the system before its first op.
@@ -36,7 +37,7 @@ func familiesOf(d *disks) []op.Family {
 	collector := covreader.New(coverage.Dir, p.Living)
 	second := &secondProcess{processes: p}
 	logs := &logFiles{living: p.Living, backing: d.backing, isShared: second.active.Load,
-		ends: map[string]*position{}}
+		ends: map[string]*logfile.Position{}}
 	second.afterStop = logs.skip
 	watcher := children.New(&p.Table, second.active.Load)
 	p.beforeKill = func() { // collect the data that would be lost with the processes

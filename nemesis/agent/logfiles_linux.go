@@ -20,16 +20,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
+	"github.com/raftcheck/raftcheck/nemesis/agent/logfile"
 )
 
-const (
-	// maxLogFiles bounds the files that are followed.
-	maxLogFiles = 256
-	// maxLogBytes bounds the text of one reply.
-	maxLogBytes = 4 << 20
-	// openWithin is how long a program may take to open a log that it has created.
-	openWithin = 500 * time.Millisecond
-)
+// openWithin is how long a program may take to open a log that it has created.
+const openWithin = 500 * time.Millisecond
 
 // logFiles follows the text logs that the node's processes have open for writing. It reports lines
 // soon after they were written, or never: the time of an alarm decides whether it is exempt.
@@ -42,7 +37,7 @@ type logFiles struct {
 	mu    sync.Mutex // guards the fields below
 	files []*logFile
 	// ends has the ends of the logs before the node's latest start, by path; nil if it is not known.
-	ends map[string]*position
+	ends map[string]*logfile.Position
 	// newAfter is the time after which a file must have been created to be read from its beginning.
 	newAfter time.Time
 	nextScan time.Time
@@ -62,10 +57,10 @@ func (l *logFiles) read(context.Context, json.RawMessage) (any, error) {
 	if err != nil || l.isShared() {
 		return nil, err
 	}
-	texts, left := l.scan(living), int64(maxLogBytes)
+	texts, left := l.scan(living), int64(logfile.MaxBytes)
 	isRunning := func() bool { now, _ := l.living(); return len(now) > 0 }
 	l.files = slices.DeleteFunc(l.files, func(f *logFile) bool {
-		text, isDone := f.read(left, isRunning)
+		text, isDone := f.ReadNew(left, isRunning)
 		if left -= int64(len(text.Text)); len(text.Text) > 0 || text.Missed != "" {
 			texts = append(texts, text)
 		}
@@ -112,7 +107,7 @@ func (l *logFiles) follow(pid, fd int) (path string, err error) {
 	link := fmt.Sprintf("/proc/%d/fd/%d", pid, fd)
 	path, _ = os.Readlink(link) // the descriptor may have been closed
 	isOutput := fd == 1 || fd == 2
-	if !filepath.IsAbs(path) || !isOutput && !logName.MatchString(path) ||
+	if !filepath.IsAbs(path) || !isOutput && !logfile.Name.MatchString(path) ||
 		strings.HasPrefix(path, coverage.Dir) {
 		return path, nil
 	}
@@ -120,7 +115,7 @@ func (l *logFiles) follow(pid, fd int) (path string, err error) {
 	if info, err := os.Lstat(link); err != nil || info.Mode()&0o200 == 0 {
 		return path, err
 	}
-	f := &logFile{path: path}
+	f := &logFile{File: logfile.File{Path: path}}
 	if f.backingPath, err = l.bypassDisk(pid, path); err != nil {
 		return path, err
 	}
@@ -129,19 +124,19 @@ func (l *logFiles) follow(pid, fd int) (path string, err error) {
 		slices.ContainsFunc(l.files, f.isSame) {
 		return path, err
 	}
-	if f.File, err = openUnnoticed(reachable, syscall.O_NOFOLLOW); err != nil {
+	if f.File.File, err = openUnnoticed(reachable, syscall.O_NOFOLLOW); err != nil {
 		return path, err
 	}
 	switch end, isKnown := l.ends[path]; {
-	case !beginsWithText(f.File) || slices.ContainsFunc(l.files, f.isCopyOf):
+	case !logfile.BeginsWithText(f.File.File) || slices.ContainsFunc(l.files, f.isCopyOf):
 		return path, f.Close()
-	case len(l.files) == maxLogFiles:
+	case len(l.files) == logfile.MaxFiles:
 		f.Close()
-		return path, fmt.Errorf("the node has more than %d log files", maxLogFiles)
+		return path, fmt.Errorf("the node has more than %d log files", logfile.MaxFiles)
 	case end != nil:
-		f.position = *end
+		f.Position = *end
 	case isKnown || f.created().Before(l.newAfter):
-		f.skip()
+		f.Skip()
 	}
 	delete(l.ends, path)
 	l.files = append(l.files, f)
@@ -190,8 +185,8 @@ func (l *logFiles) skip() {
 	}
 	for _, f := range l.files {
 		if f.reopen() == nil {
-			f.skip()
-			l.ends[f.path] = &f.position
+			f.Skip()
+			l.ends[f.Path] = &f.Position
 		}
 		f.Close()
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
+	"github.com/raftcheck/raftcheck/nemesis/agent/logfile"
 )
 
 // logWriter plays a node that logs to files, in the process of the test.
@@ -27,7 +28,7 @@ func newLogWriter(t *testing.T) *logWriter {
 	t.Helper()
 	w := &logWriter{T: t, dir: t.TempDir()}
 	w.logs = &logFiles{backing: func() (string, bool) { return "", false },
-		ends:     map[string]*position{},
+		ends:     map[string]*logfile.Position{},
 		isShared: func() bool { return w.isShared },
 		living: func() ([]procfs.Stat, error) {
 			if w.isDown {
@@ -153,7 +154,7 @@ func TestOnlyNewTextOfTheNodeIsRead(t *testing.T) {
 	w.expect("a second process", "")
 	w.logs.skip()
 	w.isShared = false
-	w.write(f, strings.Repeat("x\n", maxLogBytes))
+	w.write(f, strings.Repeat("x\n", logfile.MaxBytes))
 	w.expect("a flood", "it grew too fast")
 	w.write(f, "last words")
 	w.isDown = true
@@ -165,7 +166,7 @@ func TestAReplacedFileIsReadFromItsEnd(t *testing.T) {
 	f := w.open("app.log", "first\n")
 	w.expect("the original", "first\n")
 	for _, followed := range w.logs.files {
-		if strings.Contains(followed.path, w.dir) {
+		if strings.Contains(followed.Path, w.dir) {
 			followed.backingPath = f.Name()
 		}
 	}

@@ -21,8 +21,8 @@ func (m *meter) observe(ctx context.Context, args wire.ObserveArgs) (any, error)
 	case wire.DiskSync:
 		happened = m.diskSync()
 	case wire.LargeTransfer:
-		pause = transferWindow
-		happened = largeTransfer(time.Now, func() (uint64, error) {
+		pause = wire.TransferWindow
+		happened = wire.WatchTransfers(time.Now, func() (uint64, error) {
 			received, _, err := network.Bytes()
 			return received, err
 		})
@@ -53,39 +53,5 @@ func (m *meter) diskSync() func() (bool, error) {
 			before = &c.Syncs
 		}
 		return c.Syncs > *before, nil
-	}
-}
-
-const (
-	// transferWindow is the time over which received bytes are added up.
-	transferWindow = 20 * time.Millisecond
-	// A transfer is large if at least minLargeBytes arrive within one window, at a rate of at least
-	// minRateFactor times the average of the earlier windows.
-	minLargeBytes, minRateFactor = 4096, 8
-)
-
-// largeTransfer returns a function that reports whether the window that just ended had a large
-// transfer. The first call starts the first window. received returns the total number of bytes that
-// the node has received.
-func largeTransfer(now func() time.Time, received func() (uint64, error)) func() (bool, error) {
-	var began, windowStart time.Time // the start of the first and of the current window
-	var first, last uint64           // the total bytes received at these two times
-	return func() (bool, error) {
-		total, err := received()
-		at := now()
-		switch {
-		case err != nil:
-			return false, err
-		case began.IsZero():
-			began, windowStart, first, last = at, at, total, total
-			return false, nil
-		case at.Sub(windowStart) < transferWindow:
-			return false, nil
-		}
-		rate := float64(total-last) / at.Sub(windowStart).Seconds()
-		large := windowStart.After(began) && total-last >= minLargeBytes &&
-			rate >= minRateFactor*float64(last-first)/windowStart.Sub(began).Seconds()
-		windowStart, last = at, total
-		return large, nil
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/baseline"
+	"github.com/raftcheck/raftcheck/nemesis/agent/logfile"
 )
 
 // outsideData tracks the data that a node keeps outside its disk. A crash state restores only the
@@ -171,10 +172,11 @@ func (s *dataScan) isWritten(info fs.FileInfo) bool {
 func (s *dataScan) isScratch(name string, info fs.FileInfo) bool {
 	fullPath := s.root + name
 	if target, err := os.Readlink(fullPath); err == nil {
-		return logName.MatchString(target)
+		return logfile.Name.MatchString(target)
 	}
 	return !info.Mode().IsRegular() || scratchName.MatchString(name) ||
-		logName.MatchString(name) && !wasRead(fullPath) && (path.Ext(name) == ".gz" || isText(fullPath))
+		logfile.Name.MatchString(name) && !wasRead(fullPath) &&
+			(path.Ext(name) == ".gz" || isText(fullPath))
 }
 
 // wasRead reports whether a file is known to have been read since it was created.

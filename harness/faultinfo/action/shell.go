@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/wire"
 )
 
 // IsShell reports whether a program, given by its name or path, is a POSIX shell.
@@ -74,4 +76,11 @@ func scriptIndex(command []string) int {
 		}
 	}
 	return -1
+}
+
+// ShellRefusal is the error of [OpSignal] if the node's first process is a shell without a handler
+// for the signal.
+func ShellRefusal(shell, signal string) error {
+	return wire.Errorf(wire.Refused, "the node's first process is a shell (%s), which would not pass "+
+		"the signal %s on to the store; start the store with exec, or trap the signal", shell, signal)
 }

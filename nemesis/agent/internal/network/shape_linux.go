@@ -18,10 +18,11 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
+	"github.com/raftcheck/raftcheck/nemesis/agent/netem"
 )
 
 // shaper makes the node's outgoing links slow and lossy, in user space: a route sends packets for a
-// shaped address to our TUN device, an [emulator] delays, drops or changes them, and a raw socket
+// shaped address to our TUN device, an emulator delays, drops or changes them, and a raw socket
 // sends them on. The socket's mark bypasses the route.
 //
 //	node ─ rule: no mark ─▶ table 0x5246 ─ shaped? ─▶ rcnem0 ─▶ emulator ─ mark ─▶ main table ─▶
@@ -199,7 +200,7 @@ func setUp(name string) (netlink.Link, error) {
 			mtu = l.Attrs().MTU
 		}
 	}
-	err = errors.Join(netlink.LinkSetMTU(dev, mtu), netlink.LinkSetTxQLen(dev, maxWaiting))
+	err = errors.Join(netlink.LinkSetMTU(dev, mtu), netlink.LinkSetTxQLen(dev, netem.MaxWaiting))
 	if err == nil {
 		err = netlink.LinkSetUp(dev)
 	}

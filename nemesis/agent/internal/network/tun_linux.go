@@ -13,17 +13,18 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/harness/wire"
+	"github.com/raftcheck/raftcheck/nemesis/agent/netem"
 )
 
-// tun is a device whose packets pass through an [emulator]. One OS thread does nothing else, so
-// that a packet leaves exactly when it is due and does not wait for the Go scheduler.
+// tun is a device whose packets pass through a [netem.Emulator]. One OS thread does nothing else,
+// so that a packet leaves exactly when it is due and does not wait for the Go scheduler.
 type tun struct {
 	fd, raw, wake int // device, raw socket, eventfd that interrupts the wait
 	begin         time.Time
 	done          chan struct{} // closed when the thread has ended
 
 	mu     sync.Mutex // guards the fields below
-	em     *emulator
+	em     *netem.Emulator[netem.IPv4]
 	closed bool
 }
 
@@ -32,7 +33,7 @@ const tunPath = "/dev/net/tun"
 // openTUN creates the device. The kernel removes it when its last user closes it.
 func openTUN(name string, mark int) (_ *tun, err error) {
 	t := &tun{fd: -1, raw: -1, wake: -1, begin: time.Now(), done: make(chan struct{}),
-		em: newEmulator()}
+		em: netem.New[netem.IPv4]()}
 	defer func() {
 		if err != nil {
 			t.closeAll()
@@ -95,7 +96,7 @@ func (t *tun) now() time.Duration { return time.Since(t.begin) }
 // shape replaces the links.
 func (t *tun) shape(to map[netip.Addr]wire.Link, seed uint64) {
 	t.mu.Lock()
-	t.em.shape(t.now(), to, seed)
+	t.em.Shape(t.now(), to, seed)
 	t.mu.Unlock()
 	t.interrupt()
 }
@@ -103,7 +104,7 @@ func (t *tun) shape(to map[netip.Addr]wire.Link, seed uint64) {
 func (t *tun) counts() map[netip.Addr]wire.LinkCount {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.em.counts()
+	return t.em.Counts()
 }
 
 // interrupt wakes the thread.
@@ -140,7 +141,7 @@ func (t *tun) run() {
 	buf := make([]byte, 1<<16)
 	for {
 		t.mu.Lock()
-		closed, next := t.closed, t.em.next()
+		closed, next := t.closed, t.em.Next()
 		t.mu.Unlock()
 		if closed {
 			return
@@ -158,7 +159,7 @@ func (t *tun) wait(next time.Duration) {
 	fds := []unix.PollFd{{Fd: int32(t.fd), Events: unix.POLLIN},
 		{Fd: int32(t.wake), Events: unix.POLLIN}}
 	var timeout *unix.Timespec // nil waits for ever
-	if next != never {
+	if next != netem.Never {
 		ts := unix.NsecToTimespec(max(0, int64(next-t.now())))
 		timeout = &ts
 	}
@@ -184,7 +185,7 @@ func (t *tun) receive(buf []byte) error {
 			continue // IPv6, which the device does not support
 		}
 		t.mu.Lock()
-		t.em.accept(t.now(), to, append([]byte(nil), buf[:n]...))
+		t.em.Accept(t.now(), to, append([]byte(nil), buf[:n]...))
 		t.mu.Unlock()
 	}
 	return nil
@@ -194,13 +195,13 @@ func (t *tun) receive(buf []byte) error {
 func (t *tun) send() {
 	for {
 		t.mu.Lock()
-		p, ok := t.em.pop(t.now())
+		p, ok := t.em.Pop(t.now())
 		t.mu.Unlock()
 		if !ok {
 			return
 		}
 		// After an error the packet is lost, as can happen in any network.
-		_ = unix.Sendto(t.raw, p.data, 0, &unix.SockaddrInet4{Addr: p.to.As4()})
+		_ = unix.Sendto(t.raw, p.Packet, 0, &unix.SockaddrInet4{Addr: p.To.As4()})
 	}
 }
 

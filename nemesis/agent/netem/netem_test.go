@@ -1,4 +1,4 @@
-package network
+package netem
 
 import (
 	"encoding/binary"
@@ -19,7 +19,7 @@ type sent struct {
 }
 
 // numbered returns an IPv4 packet of 100 bytes that contains its number.
-func numbered(n int) []byte {
+func numbered(n int) IPv4 {
 	p := make([]byte, 100)
 	p[0] = 0x45
 	binary.BigEndian.PutUint32(p[20:], uint32(n))
@@ -32,24 +32,24 @@ func numbered(n int) []byte {
 // through sends n packets over a link, one each step, and returns the packets that arrive.
 func through(l wire.Link, seed uint64, n int, step time.Duration) ([]sent, wire.LinkCount) {
 	to := netip.MustParseAddr("10.0.0.2")
-	e := newEmulator()
-	e.shape(0, map[netip.Addr]wire.Link{to: l}, seed)
+	e := New[IPv4]()
+	e.Shape(0, map[netip.Addr]wire.Link{to: l}, seed)
 	var out []sent
 	drain := func(until time.Duration) {
-		for e.next() <= until && e.next() != never {
-			at := e.next()
-			p, _ := e.pop(at)
-			got := int(binary.BigEndian.Uint32(p.data[20:]))
-			out = append(out, sent{got, at, slices.Equal(p.data, numbered(got))})
+		for e.Next() <= until && e.Next() != Never {
+			at := e.Next()
+			p, _ := e.Pop(at)
+			got := int(binary.BigEndian.Uint32(p.Packet[20:]))
+			out = append(out, sent{got, at, slices.Equal(p.Packet, numbered(got))})
 		}
 	}
 	for i := range n {
 		now := time.Duration(i) * step
 		drain(now)
-		e.accept(now, to, numbered(i))
+		e.Accept(now, to, numbered(i))
 	}
-	drain(never - 1)
-	return out, e.counts()[to]
+	drain(Never - 1)
+	return out, e.Counts()[to]
 }
 
 func TestEmulator(t *testing.T) {
@@ -164,21 +164,21 @@ func TestHold(t *testing.T) {
 		{"a slow link is healed", wire.Link{Delay: time.Hour}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := newEmulator()
-			e.shape(0, map[netip.Addr]wire.Link{to: c.link}, 1)
+			e := New[IPv4]()
+			e.Shape(0, map[netip.Addr]wire.Link{to: c.link}, 1)
 			for i := range 100 {
-				e.accept(time.Duration(i), to, numbered(i))
+				e.Accept(time.Duration(i), to, numbered(i))
 			}
-			if p, ok := e.pop(time.Minute); ok {
+			if p, ok := e.Pop(time.Minute); ok {
 				t.Fatalf("%+v arrived at once", p)
 			}
-			if n := e.counts()[to].Waiting; n != 100 {
+			if n := e.Counts()[to].Waiting; n != 100 {
 				t.Errorf("waiting: got %d, want 100", n)
 			}
-			e.shape(time.Minute, c.next, 1)
+			e.Shape(time.Minute, c.next, 1)
 			for i := range 100 {
-				p, ok := e.pop(time.Minute)
-				if !ok || int(binary.BigEndian.Uint32(p.data[20:])) != i {
+				p, ok := e.Pop(time.Minute)
+				if !ok || int(binary.BigEndian.Uint32(p.Packet[20:])) != i {
 					t.Fatalf("packet %d: got %+v, %v", i, p, ok)
 				}
 			}
@@ -189,12 +189,12 @@ func TestHold(t *testing.T) {
 // TestOverflow checks that the queue is bounded.
 func TestOverflow(t *testing.T) {
 	to := netip.MustParseAddr("10.0.0.2")
-	e := newEmulator()
-	e.shape(0, map[netip.Addr]wire.Link{to: {Hold: true}}, 1)
-	for range maxWaiting + 5 {
-		e.accept(0, to, numbered(0))
+	e := New[IPv4]()
+	e.Shape(0, map[netip.Addr]wire.Link{to: {Hold: true}}, 1)
+	for range MaxWaiting + 5 {
+		e.Accept(0, to, numbered(0))
 	}
-	if c := e.counts()[to]; c.Waiting != maxWaiting || c.Overflown != 5 {
-		t.Errorf("got %+v, want %d waiting and 5 lost", c, maxWaiting)
+	if c := e.Counts()[to]; c.Waiting != MaxWaiting || c.Overflown != 5 {
+		t.Errorf("got %+v, want %d waiting and 5 lost", c, MaxWaiting)
 	}
 }
