@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/wire"
+	"github.com/raftcheck/raftcheck/nemesis/agent/netem"
 )
 
 // messageRelay forwards the messages between nodes, and decides which are delayed, duplicated or
@@ -230,7 +231,7 @@ func checkMessageArgs(args wire.MessageArgs) error {
 		return nil
 	}
 	for a, m := range args.To {
-		if err := checkFaults(a, m.Delay, m.Duplicate, m.Late, m.Loss); err != nil {
+		if err := netem.CheckFaults(a, m.Delay, m.Duplicate, m.Late, m.Loss); err != nil {
 			return err
 		}
 	}
@@ -265,21 +266,6 @@ func checkFraming(f wire.Framing) error {
 	case f.OpeningSize < len(f.Opening) || f.OpeningSize > 1<<16 || f.OpeningTexts < 0:
 		return wire.Errorf(wire.Refused, "framing: invalid opening: the opening has %d bytes, and "+
 			"opening_size is %d", len(f.Opening), f.OpeningSize)
-	}
-	return nil
-}
-
-// checkFaults returns an error if the faults of what is sent to an address are invalid.
-func checkFaults(a netip.Addr, delay time.Duration, fractions ...float64) error {
-	if !a.Is4() || delay < 0 {
-		return wire.Errorf(wire.Refused, "faults on the link to %v: want an IPv4 address and a "+
-			"delay of 0 or more", a)
-	}
-	for _, x := range fractions {
-		if !(x >= 0 && x <= 1) { // also true for NaN
-			return wire.Errorf(wire.Refused, "faults on the link to %v: the fraction %v is not "+
-				"between 0 and 1", a, x)
-		}
 	}
 	return nil
 }

@@ -58,11 +58,8 @@ func (s *shaper) probe() error {
 }
 
 func (s *shaper) shape(_ context.Context, args wire.ShapeArgs) (any, error) {
-	for a, l := range args.To {
-		err := checkFaults(a, min(l.Delay, l.Jitter), l.Loss, l.Duplicate, l.Reorder, l.Corrupt)
-		if err != nil {
-			return nil, err
-		}
+	if err := netem.CheckLinks(args.To); err != nil {
+		return nil, err
 	}
 	if args.Seed == 0 {
 		args.Seed = rand.Uint64()
