@@ -32,6 +32,7 @@ var libraries = map[string]string{
 	"linearizability":             "anishathalye/porcupine",
 	"nemesis/agent": `google/nftables hanwen/go-fuse vishvananda/ moby/sys/mountinfo
 		shirou/gopsutil/v4/net`,
+	"simulation":        "vishvananda/netlink",
 	"report/runreport":  "aymanbagabas/go-udiff/lcs",
 	"triage/confidence": "gonum.org/v1/gonum/mathext",
 }

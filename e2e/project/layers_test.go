@@ -15,7 +15,7 @@ var layers = []string{
 	"campaign",
 	"run",
 	"report",
-	"systems workloads",
+	"systems workloads simulation",
 	"nemesis linearizability importer triage",
 	"harness node",
 	"internal",

@@ -27,6 +27,9 @@ type Set struct {
 	// RealLoad says that the nodes use the CPUs, memory and disks of a machine as they would in
 	// production, so that their usage and their waits are worth measuring.
 	RealLoad bool
+	// HostPrograms says that the nodes are programs of this machine, and can read its files. An image
+	// is then the path of a program.
+	HostPrograms bool
 }
 
 // For returns the rights on a cluster that raftcheck starts, and none on any other.
@@ -37,10 +40,15 @@ func For(started bool) Set {
 // Of returns the rights on the clusters of a system.
 func Of(s sut.System) Set { return For(attachspec.Of(s) == nil) }
 
+// Simulated is the name of the runtime whose runs repeat exactly.
+const Simulated = "sim"
+
 // On returns the rights on the clusters of a runtime.
 func On(runtime string) Set {
 	s := For(runtime != attachspec.Runtime)
-	s.RealTime, s.RealLoad = true, runtime != "fake"
+	s.RealTime = runtime != Simulated
+	s.RealLoad = runtime != Simulated && runtime != "fake"
+	s.HostPrograms = runtime == Simulated || runtime == "local"
 	return s
 }
 

@@ -119,7 +119,9 @@ func whileReadingClocks(ctx context.Context, h cluster.ClockSkewer, do func() er
 	var reader sync.WaitGroup
 	reader.Go(func() {
 		for ctx.Err() == nil {
-			_, _, _ = h.ReadClocks(ctx) // fails while there is no process
+			if _, _, err := h.ReadClocks(ctx); err != nil { // there is no process
+				time.Sleep(100 * time.Microsecond) // in a simulation, a busy loop would stop time
+			}
 		}
 	})
 	err := do()

@@ -1,0 +1,48 @@
+//go:build linux && amd64
+
+package tracer
+
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/simulation/internal/tracee"
+)
+
+// memoryBytes is the memory that each machine claims to have.
+const memoryBytes = 4 << 30
+
+// systemCall serves the calls that ask about the machine.
+func (t *thread) systemCall() (result, bool) {
+	const tick, defaultPriority = 10 * time.Millisecond, 20
+	switch t.number {
+	case unix.SYS_GETRANDOM:
+		b := randomBytes(t.random, t.buffer[:min(t.args[1], uint64(len(t.buffer)))])
+		t.Write(t.args[0], b)
+		return result(len(b)), true
+	case unix.SYS_GETRUSAGE:
+		tracee.Store(&t.Thread, t.args[1], unix.Rusage{Utime: unix.NsecToTimeval(int64(t.cpuTime))})
+	case unix.SYS_TIMES:
+		tracee.Store(&t.Thread, t.args[0], unix.Tms{Utime: int64(t.cpuTime / tick)})
+		return result(t.monotonic.Read() / tick), true
+	case unix.SYS_SYSINFO:
+		tracee.Store(&t.Thread, t.args[0], unix.Sysinfo_t{Uptime: int64(t.monotonic.Read() / time.Second),
+			Totalram: memoryBytes, Freeram: memoryBytes / 2, Procs: 1, Unit: 1})
+	case unix.SYS_GETCPU:
+		tracee.Store(&t.Thread, t.args[0], uint32(0))
+		tracee.Store(&t.Thread, t.args[1], uint32(0))
+	case unix.SYS_SCHED_GETAFFINITY: // a second CPU would double the traps, and never run in parallel
+		const maskSize = 8
+		tracee.Store(&t.Thread, t.args[2], uint64(1))
+		return maskSize, true
+	case unix.SYS_GETPRIORITY:
+		return defaultPriority, true
+	case unix.SYS_SCHED_SETAFFINITY, unix.SYS_SETPRIORITY, unix.SYS_SCHED_GETSCHEDULER,
+		unix.SYS_SCHED_SETSCHEDULER, unix.SYS_SCHED_SETPARAM, unix.SYS_IOPRIO_GET, unix.SYS_IOPRIO_SET,
+		unix.SYS_GETGROUPS:
+	default:
+		return 0, false
+	}
+	return 0, true
+}

@@ -1,0 +1,144 @@
+package simulation_test
+
+import (
+	"crypto/rand"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/simulation"
+	"github.com/raftcheck/raftcheck/simulation/simtest"
+)
+
+func TestMain(m *testing.M) { simtest.Main(m) }
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// run carries out a simulation that must succeed.
+func run(t *testing.T, cfg simulation.Config) (string, simulation.Result) {
+	t.Helper()
+	output, res, err := simtest.Run(cfg)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
+	return output, res
+}
+
+// printChance prints, each minute, what differs between any two runs of a real program.
+func printChance() {
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))
+	for minute := range 3 {
+		var clients sync.WaitGroup
+		for name := range map[string]bool{"a": true, "b": true, "c": true, "d": true} {
+			clients.Go(func() {
+				conn := must(net.Dial("tcp", listener.Addr().String()))
+				defer conn.Close()
+				fmt.Fprint(conn, name)
+			})
+		}
+		fmt.Print("minute ", minute, ": ")
+		for range 4 {
+			conn := must(listener.Accept())
+			must(io.Copy(os.Stdout, conn))
+			conn.Close()
+		}
+		clients.Wait()
+		script := "head -c 8 /dev/urandom | od -x; date +%N; echo $$; ls -i /dev/shm /etc/hosts"
+		fmt.Printf(" %s %d %q\n", rand.Text(), time.Now().UnixNano(),
+			must(exec.Command("sh", "-c", script).Output()))
+		time.Sleep(time.Minute)
+	}
+}
+
+func TestASeedRepeatsAndABranchParts(t *testing.T) {
+	if simtest.IsInside() {
+		printChance()
+		return
+	}
+	first, res := run(t, simtest.Config(t, 1))
+	if again, other := run(t, simtest.Config(t, 1)); again != first ||
+		!slices.Equal(res.Hashes, other.Hashes) || res.Elapsed < 3*time.Minute {
+		t.Errorf("after %v, one seed gave\n%s\nand\n%s", res.Elapsed, first, again)
+	}
+	if other, _ := run(t, simtest.Config(t, 2)); other == first {
+		t.Errorf("two seeds gave\n%s", first)
+	}
+	cfg := simtest.Config(t, 1)
+	cfg.Branches = []simulation.Branch{{At: 90 * time.Second, Number: 1}}
+	branch, branchRes := run(t, cfg)
+	before, _, _ := strings.Cut(first, "minute 2")
+	if same := res.SameUntil(branchRes.Trail); !strings.HasPrefix(branch, before) || branch == first ||
+		same < 90*time.Second || same > 2*time.Minute {
+		t.Errorf("a branch at 90 s parted after %v:\n%s\nand\n%s", same, first, branch)
+	}
+}
+
+func TestWhatCannotBeSimulatedEndsTheSimulation(t *testing.T) {
+	cases := map[string]func(){
+		"system call 289": func() { _, _ = unix.Signalfd(-1, &unix.Sigset_t{}, 0) },
+		"job control":     func() { _ = unix.Kill(unix.Getpid(), unix.SIGSTOP) },
+		"hardly a system call": func() {
+			for i := 0; os.Args[0] != ""; i++ {
+				if os.Args[1] = ""; i%1e7 == 0 {
+					_, _ = unix.Getrandom(make([]byte, 1), 0)
+				}
+			}
+		},
+		"computed or spun": func() {
+			for os.Args[0] != "" {
+				os.Args[1] = ""
+			}
+		},
+	}
+	if simtest.IsInside() {
+		cases[string(must(io.ReadAll(os.Stdin)))]()
+		fmt.Println("the program went on")
+		return
+	}
+	for cause := range cases {
+		cfg := simtest.Config(t, 1)
+		cfg.Main.Input, cfg.MaxSpin = []byte(cause), time.Second
+		output, _, err := simtest.Run(cfg)
+		if err == nil || !strings.Contains(err.Error(), cause) || strings.Contains(output, "went on") {
+			t.Errorf("got %v and %q, want an error with %q", err, output, cause)
+		}
+	}
+}
+
+func TestSignalsAndChildrenWorkAsInAShell(t *testing.T) {
+	const script = `
+		trap 'echo trapped' USR1
+		(sleep 5; kill -USR1 $$) &
+		sleep 100 & wait $!; echo interrupted $?
+		kill -9 $!; wait $! 2>/dev/null; echo killed $?
+		timeout 20 sleep 3000; echo timeout $?
+		head -c 3000000 /dev/zero | cat | wc -c
+		yes | head -1
+		flock $TMPDIR/lock sh -c 'sleep 7; echo first' & sleep 1; flock $TMPDIR/lock echo second
+		touch /usr/x 2>/dev/null || echo read-only`
+	const want = "trapped\ninterrupted 138\nkilled 137\ntimeout 124\n" +
+		"3000000\ny\nfirst\nsecond\nread-only\n"
+	if simtest.IsInside() {
+		if got := string(must(exec.Command("sh", "-c", script).Output())); got != want {
+			t.Errorf("got\n%swant\n%s", got, want)
+		}
+		return
+	}
+	if _, res := run(t, simtest.Config(t, 1)); res.Elapsed.Round(time.Second) != 32*time.Second {
+		t.Errorf("the script took %v, want 32s", res.Elapsed)
+	}
+}
