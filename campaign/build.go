@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/run/provision"
@@ -96,7 +97,7 @@ func (p *Plan) findCopy(
 		}
 		p.replacedBuilds = append(p.replacedBuilds, cmp.Or(configured, src.Dockerfile))
 		return kept, nil
-	case findErr != nil && (src.Binary != "" || p.Config.Runtime == "local"):
+	case findErr != nil && (src.Binary != "" || rights.On(p.Config.Runtime).HostPrograms):
 		return kept, exit.WithHint(fmt.Errorf("cannot find the run's original build, %s: %w",
 			description, findErr), flag+" FILE selects the build to use")
 	case findErr != nil:

@@ -68,7 +68,7 @@ func (l Launch) launchSettings() (all []launchSetting, err error) {
 	// Without containers, an image is a path, and the commands of a system see this machine's files.
 	hasImage := src.Image != "" || slices.ContainsFunc(capability.KindsOf(l.System),
 		func(k sut.Kind) bool { return k.Source.Image != "" })
-	onHost := cfg.Runtime == "local" && (hasImage || hasCommand(file))
+	onHost := rights.On(cfg.Runtime).HostPrograms && (hasImage || hasCommand(file))
 	add("runtime", cmp.Or(cfg.Runtime, "default"), onHost && opts.Runtime == "")
 	inSettings := cmp.Or(cfg.Image, cfg.Binary, cfg.Dockerfile) != ""
 	isSavedSystem := opts.System == "" && !l.hasUsersSystem

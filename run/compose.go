@@ -2,6 +2,7 @@ package run
 
 import (
 	"github.com/raftcheck/raftcheck/harness/deploy"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/report/render"
 )
 
@@ -20,9 +21,11 @@ func (s *Spec) ComposeNotes() (notes []string) {
 // TestContainersAreAsComposeStartsThem shows that there are no other differences on Docker.
 var runtimeDifferences = map[string]string{
 	"docker": "the store is not process 1, and reverse lookups return the run's own container names",
-	"local": "the store has no privileges, and can write only to node.data, /tmp and /dev/shm; " +
-		"if it writes to its working directory, set node.workdir to node.data",
+	"local":  inSandbox, rights.Simulated: inSandbox,
 }
+
+const inSandbox = "the store has no privileges, and can write only to node.data, /tmp and " +
+	"/dev/shm; if it writes to its working directory, set node.workdir to node.data"
 
 // announceDifferences tells the author of a system file what the nodes see that they would not see
 // under Docker or Compose.

@@ -21,8 +21,8 @@ func (s *Spec) checkCrashStates() error {
 	switch {
 	case !TestsCrashStates(s.Config):
 		return nil
-	case s.InMemory():
-		return errors.New("crash states need disks; the fake runtime has none")
+	case !s.Rights().RealLoad:
+		return errors.New("crash states need disks; the " + s.Config.Runtime + " runtime has none")
 	case s.Config.Keep:
 		return errors.New("--keep cannot be combined with crash states, because testing them " +
 			"overwrites the nodes' data")

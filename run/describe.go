@@ -32,6 +32,9 @@ func (c *CheckedRun) describe() runreport.Run {
 		desc.Recheck = c.recheckCommand
 		return desc
 	}
+	if cfg.Plan == ownPlan {
+		cfg.Plan = c.Run.Path(store.ScheduleFile)
+	}
 	n, _ := cfg.Clients()
 	desc = runreport.Run{
 		ID: desc.ID, Dir: desc.Dir, Build: buildName(cfg), Recheck: c.recheckCommand,

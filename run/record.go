@@ -3,6 +3,7 @@ package run
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"time"
@@ -136,7 +137,7 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 		err = r.makeReferenceRuns(ctx)
 	}
 	if r.recorder != nil {
-		err = errors.Join(err, r.recorder.Close())
+		err = errors.Join(err, r.recordSimulation(ctx), r.recorder.Close())
 		r.ending.Lines = r.recorder.Len()
 	}
 	r.awaitRemoval(ctx, timing.LogsBy) // a slow removal must not take the time for checking
@@ -180,6 +181,14 @@ func (r *activeRun) openHistory(
 	r.liveCheck = newCheckingRecorder(r.recorder, r.Workload, r.watch)
 	r.liveCheck.staleReads = r.Promises.Reads.MayBeStale()
 	return r.secrets.wrapRecorder(r.liveCheck), nil
+}
+
+// observeAtEnd adds an observation to the history after the run. It gets the time of the run's end,
+// since it adds nothing to the time that the run has observed.
+func (r *activeRun) observeAtEnd(f string, value any) error {
+	raw, err := json.Marshal(value)
+	return errors.Join(err, r.secrets.wrapRecorder(r.recorder).Append(history.Op{
+		Process: history.Observer, Type: history.Info, F: f, Value: raw, Time: r.recorder.End()}))
 }
 
 // imageOf returns the image of the node with an index and an ID, or "" if it has no known name.

@@ -2,7 +2,6 @@ package run
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"os"
 	"time"
@@ -50,13 +49,7 @@ func (r *activeRun) makeReferenceRuns(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// They count as the end of the run, since they add nothing to the time that it has observed.
-	recorder, end := r.secrets.wrapRecorder(r.recorder), h.Ops.At(h.Ops.Len()-1).Time
-	observe := func(f string, value any) error {
-		raw, err := json.Marshal(value)
-		return errors.Join(err, recorder.Append(
-			history.Op{Process: history.Observer, Type: history.Info, F: f, Value: raw, Time: end}))
-	}
+	observe := r.observeAtEnd
 	if why := r.whyNoReference(); why != "" {
 		return (&reference.Run{IsSkipped: true, Why: string(why)}).Record(observe)
 	}

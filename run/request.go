@@ -3,11 +3,13 @@ package run
 import (
 	"context"
 	"log/slog"
+	"math/rand/v2"
 
 	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/run/provision"
+	"github.com/raftcheck/raftcheck/simulation"
 	"github.com/raftcheck/raftcheck/triage/failure"
 )
 
@@ -35,6 +37,9 @@ type Request struct {
 	// run.
 	Coverage CoverageFunc
 	Watch    Watch
+	// Repeats makes the run an exact repetition of a saved one, whatever the rest of the request says.
+	// It may be nil; see [Simulation.WhyNotRepeatable].
+	Repeats *Simulation
 
 	simulate func(context.Context, Request) Result // see [Env.Simulate]
 }
@@ -70,12 +75,18 @@ type Options struct {
 	SavedCrashStates []crashstate.Saved
 	// CountSyncs gives the nodes disks that count syncs, where the machine supports them.
 	CountSyncs bool
+	// Branches make a simulated run choose anew from some moments on.
+	Branches []simulation.Branch
 	// LogLevel is the lowest level of the messages in [Event.Log].
 	LogLevel slog.Level
 }
 
 // Follow limits the run to the phases that it needs in order to show a failure or to rule it out.
+// Such runs are counted as independent trials, so each simulated one makes its own choices.
 func (q *Request) Follow(t failure.Target) {
+	if !q.Rights().RealTime {
+		q.Branches = []simulation.Branch{{Number: rand.Uint64()}}
+	}
 	if q.Skips = t.Skips(q.Plan().IsStory()); q.Skips.AfterFailure {
 		q.EndsEarlyFor = &failure.Selection{Only: t.Name}
 	}

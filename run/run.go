@@ -17,7 +17,12 @@ import (
 // Do makes a run, from its directory to its reports. If ctx ends early, Do still heals, saves and
 // checks everything, and removes the cluster. If ctx has a budget, Do returns within
 // [timing.EndedBy] after it, unless a running cluster takes longer to heal.
-func Do(ctx context.Context, q Request) Result { return do(ctx, q, Record) }
+func Do(ctx context.Context, q Request) Result {
+	if !q.Rights().RealTime {
+		return do(ctx, q, q.recordInSimulation)
+	}
+	return do(ctx, q, Record)
+}
 
 // do is [Do] with record in place of [Record].
 func do(

@@ -234,7 +234,7 @@ func (s *Spec) missingCapabilities(nodes *provision.Ready) MissingCapabilities {
 	if s.Config.Runtime == "local" {
 		node = nodes.Image
 	}
-	if node != "" && executable.IsBinary(node) && !executable.IsGo(node) {
+	if node != "" && s.Rights().RealTime && executable.IsBinary(node) && !executable.IsGo(node) {
 		missing[wire.SkewMonotonic] = "the node is not a pure Go program"
 	}
 	return missing

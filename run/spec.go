@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -143,7 +144,7 @@ func (p Plan) Resolve(c catalog.Catalog) (s Spec, err error) {
 		}
 		fakeStore := fake.New(b)
 		s.System, s.runtime = fakeStore, fakeStore
-	case "", "docker", "local", attachspec.Runtime:
+	case "", "docker", "local", rights.Simulated, attachspec.Runtime:
 		if s.ref, s.System, err = c.ChooseSystem(&s.Config); err != nil {
 			return s, settingError("system", err)
 		}
@@ -153,7 +154,7 @@ func (p Plan) Resolve(c catalog.Catalog) (s Spec, err error) {
 		}
 	default:
 		return s, settingError("runtime", exit.WithHint(fmt.Errorf(
-			"unknown runtime %q: want docker, local or fake", cfg.Runtime), "raftcheck list"))
+			"unknown runtime %q: want docker, local, sim or fake", cfg.Runtime), "raftcheck list"))
 	}
 	if err := s.checkAttaching(c, cfg.Runtime); err != nil {
 		return s, err
@@ -236,6 +237,10 @@ func (s *Spec) chooseFaults() (err error) {
 			return settingError("plan", err)
 		}
 	case s.HasExternalFaults():
+		if !s.Rights().RealTime {
+			return exit.WithHint(errors.New("another program cannot control the faults of a simulation"),
+				"use --runtime docker")
+		}
 		if len(cfg.Faults) > 1 {
 			return exit.WithHint(errors.New(`the fault "external" cannot be combined with other faults`),
 				"use \"external\" alone; the external program can then inject any fault")

@@ -23,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/observe/coverage"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/run"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
@@ -110,6 +111,9 @@ func onlyMeasures(r run.Result) bool {
 // Run compares the two builds, OLD first, prints the result, and writes it to the runs directory.
 // Its error has the exit code.
 func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, opts Options) error {
+	if !rights.On(cfg.Runtime).RealTime {
+		return exit.Usagef("use --runtime docker", "compare measures speed, which a simulation cannot")
+	}
 	sides, err := readBuilds(builds, cfg, opts.FakeBugs)
 	if err != nil {
 		return exit.With(exit.Usage, err)

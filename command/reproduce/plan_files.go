@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/campaign/followup"
 	"github.com/raftcheck/raftcheck/campaign/replays"
 	"github.com/raftcheck/raftcheck/command/regression"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
@@ -88,8 +89,8 @@ func (r *replay) writeRegression(res followup.Result, t regression.Test) error {
 	if !r.Rights().CreatesNodes {
 		command = run.ReplayCommand(t.Path) + " --system " + shell.Quote(cfg.System)
 	}
-	if cfg.Runtime == "local" { // the file does not choose its runtime
-		command += " --runtime local"
+	if rights.On(cfg.Runtime).HostPrograms { // the file does not choose its runtime
+		command += " --runtime " + cfg.Runtime
 	}
 	origin := "The failure rate was measured with " + cmp.Or(m.Build, "the original build") + "."
 	if m.Replayed.Failed == 0 {

@@ -60,6 +60,11 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	}
 	campaign.PrintNotice(env.Stdout, r.Notice())
 	r.noteEditedSystem(opts.Command)
+	// With -n the user wants a rate in any case.
+	if isIdentical, err := r.repeatExactly(ctx); isIdentical && opts.UntilProved ||
+		!isIdentical && err != nil {
+		return err
+	}
 	if opts.ExactTargets {
 		// A story names its nodes by their roles.
 		r.Schedule, r.Story = r.Schedule.Exactly(r.History), nemesis.Schedule{}

@@ -32,6 +32,7 @@ type Recorder struct {
 	nextIndex int64
 	lineBuf   []byte
 	flushedAt time.Duration // time of the last operation that triggered a flush
+	end       time.Duration
 	err       error
 }
 
@@ -88,6 +89,7 @@ func (r *Recorder) Append(op Op) error {
 	}
 	r.lineBuf = line
 	r.nextIndex++
+	r.end = max(r.end, op.Time)
 	r.write(line)
 	if op.Time-r.flushedAt >= flushEvery {
 		r.flushedAt = op.Time
@@ -98,6 +100,9 @@ func (r *Recorder) Append(op Op) error {
 
 // Len returns the number of operations appended.
 func (r *Recorder) Len() int64 { return r.nextIndex }
+
+// End returns the latest time of an operation.
+func (r *Recorder) End() time.Duration { return r.end }
 
 // Flush writes buffered operations to the operating system. [Recorder.Append] calls it when a
 // second of run time has passed since its last flush; the owner calls Flush when nothing has

@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store/runsdir"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/internal/files/yamldoc"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 	"github.com/raftcheck/raftcheck/triage/runfacts"
@@ -182,10 +183,9 @@ func setupOf(options map[string]string, paths []string, services []deploy.Servic
 }
 
 // scriptsOf returns the local files, such as scripts, that appear in the options or in the command
-// lines of nodes and clients. It returns nil unless the runtime is "local", since containers cannot
-// read such files.
+// lines of nodes and clients. It returns nil for containers, which cannot read such files.
 func scriptsOf(cfg config.Config) (paths []string) {
-	if cfg.Runtime != "local" || cfg.SystemSpec == "" {
+	if !rights.On(cfg.Runtime).HostPrograms || cfg.SystemSpec == "" {
 		return nil
 	}
 	file, _ := yamldoc.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text

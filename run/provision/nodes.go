@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
@@ -190,9 +191,9 @@ func (localBuilder) compile(
 }
 
 // Compile compiles a node's main package from the sources, and returns an image with it, or the
-// path of the program on the runtime "local". overlay is a file for `go build -overlay`, or "".
+// path of the program on the other runtimes. overlay is a file for `go build -overlay`, or "".
 func Compile(ctx context.Context, runtime, mainPackage, overlay string) (string, error) {
-	if runtime == "local" {
+	if rights.On(runtime).HostPrograms {
 		return localBuilder{}.compile(ctx, mainPackage, overlay)
 	}
 	engine, err := docker.Connect(ctx, nil)
@@ -206,7 +207,7 @@ func Compile(ctx context.Context, runtime, mainPackage, overlay string) (string,
 // FindBuild identifies the build that is now in an executable, or in an image that the engine has.
 func FindBuild(ctx context.Context, src sut.Source, runtime string) (b history.Build, err error) {
 	switch {
-	case src.Binary != "" || runtime == "local":
+	case src.Binary != "" || rights.On(runtime).HostPrograms:
 		return localBuilder{}.BuildOf(ctx, cmp.Or(src.Binary, src.Image))
 	case runtime == "fake": // which has no images
 		return history.ImageBuild(src.Image, ""), nil

@@ -15,18 +15,20 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/attach"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/cluster/local"
+	"github.com/raftcheck/raftcheck/harness/cluster/simulated"
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
 // Request describes what to run, and where.
 type Request struct {
-	// Runtime is "docker" or "local", see [ChooseRuntime].
+	// Runtime is "docker", "local" or "sim", see [ChooseRuntime].
 	Runtime string
 	System  sut.System
 	// Source says where nodes come from. If it is empty, the system provides the source, or they are
@@ -63,6 +65,8 @@ type Ready struct {
 	Images map[sut.NodeID]string
 	// Builds identify Image and UpgradeImage.
 	Builds []history.Build
+	// Recorder is the build of raftcheck that records a simulated run.
+	Recorder history.Build `json:",omitzero"`
 	// Engine names the Docker version or the local runtime, for reports.
 	Engine string
 	// RemoteCPUs is the number of CPUs of an engine on another machine, and otherwise 0.
@@ -91,6 +95,8 @@ func (r *Ready) Connect(
 		return attach.Runtime{}, func() {}, nil
 	case "local":
 		return local.New(LocalConfig(log)), func() {}, nil
+	case rights.Simulated:
+		return simulated.Runtime{}, func() {}, nil
 	}
 	return r.connectDocker(ctx, m, log)
 }
@@ -106,12 +112,15 @@ func (q Request) open(ctx context.Context, goos string) (*Ready, error) {
 	if err := CheckOS(goos); err != nil {
 		return nil, err
 	}
-	if q.Runtime != "local" {
+	switch {
+	case !rights.On(q.Runtime).HostPrograms:
 		return q.openDocker(ctx)
-	}
-	if deploy.Of(q.System) != nil {
-		return nil, exit.WithHint(errors.New("a Compose file needs Docker, but the runtime is local"),
+	case deploy.Of(q.System) != nil:
+		return nil, exit.WithHint(
+			errors.New("a Compose file needs Docker, but the runtime is "+q.Runtime),
 			"raftcheck doctor says whether a Docker engine responds")
+	case q.Runtime == rights.Simulated:
+		return q.openSimulated(ctx)
 	}
 	return q.openLocal(ctx)
 }
@@ -162,7 +171,7 @@ func ResolveBuild(build, runtime string) (sut.Source, error) {
 		return sut.Source{Binary: build}, nil
 	case err == nil:
 		return sut.Source{}, errors.New("want an executable or an image, not a directory")
-	case strings.HasPrefix(build, ".") || filepath.IsAbs(build) || runtime == "local":
+	case strings.HasPrefix(build, ".") || filepath.IsAbs(build) || rights.On(runtime).HostPrograms:
 		return sut.Source{}, err // no image has such a name
 	}
 	return sut.Source{Image: build}, nil
@@ -199,9 +208,22 @@ func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 		q.Log.Warn("could not remove all leftovers of dead runs", "error", err)
 	}
 	rt := local.New(LocalConfig(q.Log))
+	r, err := q.preparePrograms(ctx, rt.Check)
+	if err != nil {
+		return nil, err
+	}
+	r.Engine, r.Capabilities = "Linux namespaces", q.probe(ctx, rt)
+	return r, nil
+}
+
+// preparePrograms prepares nodes that are programs of this machine. check is called once before the
+// builds, and returns an error if clusters cannot be created here.
+func (q Request) preparePrograms(
+	ctx context.Context, check func(context.Context) error,
+) (*Ready, error) {
 	key := [2]buildKey{q.keyOf(q.source()), q.keyOf(sut.Source{Binary: q.UpgradeBuild})}
 	r, err := cached(q.BuildCache, key, func() (*Ready, error) {
-		if err := rt.Check(ctx); err != nil { // clusters cannot be created here
+		if err := check(ctx); err != nil {
 			return nil, err
 		}
 		return q.prepare(ctx, localBuilder{})
@@ -209,12 +231,8 @@ func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 	if err != nil {
 		return nil, err
 	}
-	r = &Ready{Runtime: q.Runtime, Image: r.Image, UpgradeImage: r.UpgradeImage, Builds: r.Builds,
-		Engine: "Linux namespaces", Capabilities: q.probe(ctx, rt)}
-	if err := q.prepareKinds(ctx, localBuilder{}, r); err != nil {
-		return nil, err
-	}
-	return r, nil
+	r = &Ready{Runtime: q.Runtime, Image: r.Image, UpgradeImage: r.UpgradeImage, Builds: r.Builds}
+	return r, q.prepareKinds(ctx, localBuilder{}, r)
 }
 
 // LocalConfig says how the runtime starts this program as agent, client driver and so on.

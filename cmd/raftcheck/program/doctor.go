@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/run"
@@ -40,7 +41,8 @@ func doctorCmd() *cobra.Command {
 			"what the nodes do. Print what works, the corrections of the file, and what you must\n" +
 			"decide. A page has all responses and tables. The exit code reflects the verdict of this\n" +
 			"short run. It is 1 if a request or a fault has broken the cluster, and 2 if the setup\n" +
-			"has a problem.",
+			"has a problem.\n\n" +
+			"With --runtime sim, only make one run twice, and say whether the store can be simulated.",
 		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml --write",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			createsNodes := catalog.RightsOf(testOpts.cfg.System).CreatesNodes
@@ -85,6 +87,11 @@ func trySystem(cmd *cobra.Command, opts *testOptions, flags *pflag.FlagSet) erro
 		"faults": "none", "time-limit": doctor.FaultFreeTime.String(), // doctor adds its own plan
 		"runs-dir": filepath.Join(opts.cfg.Store, "doctor"), // so that its run is not the latest
 	}
+	isSimulated := !rights.On(opts.cfg.Runtime).RealTime
+	if isSimulated {
+		delete(flagValues, "faults")
+		flagValues["time-limit"] = doctor.SimulationTime.String()
+	}
 	if attachedCluster := attachspec.Of(system); attachedCluster != nil {
 		if err := doctor.CheckCommands(cmd.Context(), attachedCluster); err != nil {
 			return err
@@ -101,6 +108,9 @@ func trySystem(cmd *cobra.Command, opts *testOptions, flags *pflag.FlagSet) erro
 	q, err := opts.request(cmd, flags)
 	if err != nil {
 		return err
+	}
+	if isSimulated {
+		return doctor.CheckSimulation(cmd.Context(), cmd.OutOrStdout(), q)
 	}
 	return probeSystem(cmd, q, opts.cfg, searchCfg, summaryOf(c, system))
 }

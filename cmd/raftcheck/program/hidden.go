@@ -17,13 +17,15 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/host/process"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
+	"github.com/raftcheck/raftcheck/run"
+	"github.com/raftcheck/raftcheck/simulation"
 )
 
 // hiddenCmds returns the commands with which raftcheck starts itself beside the nodes.
 func hiddenCmds() []*cobra.Command {
 	hidden := func(use, short string, args cobra.PositionalArgs,
-		run func(*cobra.Command, []string) error) *cobra.Command {
-		return &cobra.Command{Use: use, Short: short, Args: args, Hidden: true, RunE: run}
+		do func(*cobra.Command, []string) error) *cobra.Command {
+		return &cobra.Command{Use: use, Short: short, Args: args, Hidden: true, RunE: do}
 	}
 	// The launcher is the first program in a node's container, see [agent.Gate].
 	launcher := hidden("gate PROGRAM ARG...", "start a node once its disk is mounted",
@@ -47,6 +49,13 @@ func hiddenCmds() []*cobra.Command {
 	return []*cobra.Command{launcher, reaper,
 		hidden("driver", "run client operations (started by raftcheck)", noArgs, runDriver),
 		hidden("agent", "inject faults into a node (started by raftcheck)", noArgs, runAgent),
+		hidden(run.TracerCommand, "carry out a simulation (started by raftcheck)", noArgs,
+			func(*cobra.Command, []string) error { return simulation.Serve() }),
+		hidden(run.RecorderCommand, "record a simulated run (started by raftcheck)", noArgs,
+			func(cmd *cobra.Command, _ []string) error {
+				debug.SetGCPercent(driverGCPercent)
+				return envOf(cmd).RecordInside(cmd.Context(), os.Stdout)
+			}),
 		hidden("fabric RUN", "hold the namespaces of a run (started by raftcheck)",
 			cobra.ExactArgs(1), func(cmd *cobra.Command, _ []string) error {
 				return local.Fabric(textLog(cmd.ErrOrStderr()))

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/catalog"
@@ -54,6 +55,8 @@ func allItems(c catalog.Catalog) []listItem {
 			Doc: "a Docker container for each node"},
 		listItem{Kind: "runtime", Name: "local",
 			Doc: "Linux namespaces, without Docker; the default if no Docker engine responds"},
+		listItem{Kind: "runtime", Name: rights.Simulated,
+			Doc: "like local, but in virtual time, so that a run repeats exactly"},
 		listItem{Kind: "runtime", Name: attachspec.Runtime,
 			Doc: "a cluster that is already running; the key attach in a system file selects it"},
 		listItem{Kind: "runtime", Name: "fake",

@@ -29,6 +29,8 @@ func replayCmd() *cobra.Command {
 			"their targets are selected again. Real processes never behave exactly the same twice, so\n" +
 			"the result is a rate: how many of n runs showed the failure, with the 95 % confidence\n" +
 			"interval of the true rate (Clopper-Pearson).\n\n" +
+			"A run on the runtime sim is repeated exactly instead, if the builds of the store and of\n" +
+			"raftcheck are the same. With -n, the rate under other schedules follows.\n\n" +
 			"The runs use raftcheck's copy of the saved run's build, even if the original has been\n" +
 			"replaced. If the copy is gone, replay says which build it uses. Replay asks before it\n" +
 			"starts a program that only a run from elsewhere names; see --trust.\n\n" +

@@ -1,0 +1,72 @@
+package clusters
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/run/cli/exit"
+)
+
+// inNewDirectory returns raftcheck with an empty working directory and cache, as a colleague has.
+func inNewDirectory(t *testing.T) command {
+	t.Helper()
+	if needLocalRuntime(t); runtime.GOARCH != "amd64" {
+		t.Skip("the runtime sim needs amd64")
+	}
+	return command{path: raftcheck.path, dir: t.TempDir(),
+		env: []string{"XDG_CACHE_HOME=" + t.TempDir()}}
+}
+
+func TestASimulatedSeedGivesTheSameBytes(t *testing.T) {
+	t.Parallel()
+	c := inNewDirectory(t)
+	for _, dir := range []string{"first", "second"} {
+		if code, _, _ := c.run(t, "test", "--runtime=sim", "--image", raftnode, "--nodes=3", "--seed=7",
+			"--workload=register", "--rate=30", "--time-limit=8s", "--runs-dir", dir); code != exit.Valid {
+			t.Fatalf("exit code %d, want %d", code, exit.Valid)
+		}
+	}
+	for _, name := range []string{"history.jsonl", "nodes/n1.log", "nodes/n2.log", "nodes/n3.log"} {
+		if readFile(t, c.dir, "first/latest", name) != readFile(t, c.dir, "second/latest", name) {
+			t.Errorf("the runs differ in %s", name)
+		}
+	}
+}
+
+func TestASimulatedFailureIsReplayedExactlyFromItsHistory(t *testing.T) {
+	t.Parallel()
+	c, colleague, programs := inNewDirectory(t), inNewDirectory(t), t.TempDir()
+	const store = "e2e/lifecycle/testdata/store"
+	for _, build := range []string{"stale-read", "fix"} {
+		must(t, compile(store, filepath.Join(programs, build), static(),
+			"-ldflags=-s -X main.build="+build))
+	}
+	addFile(t, filepath.Join(c.dir, "store.yaml"), readFile(t, checkout, store+".yaml"))
+	if code, _, _ := c.run(t, "test", "--runtime=sim", "--system=store.yaml", "--nodes=1", "--seed=1",
+		"--binary", filepath.Join(programs, "stale-read"), "--workload=register", "--faults=kill",
+		"--rate=50", "--load=keys=2", "--time-limit=3s"); code != exit.Invalid {
+		t.Fatalf("exit code %d, want %d", code, exit.Invalid)
+	}
+	history := readFile(t, c.dir, "store/latest/history.jsonl")
+	must(t, os.RemoveAll(c.dir))
+	for _, r := range []struct {
+		name, history, build, want string
+		code                       int
+	}{
+		{"the same run", history, "stale-read", "the repetition was identical", exit.Invalid},
+		{"an edited history", strings.Replace(history, `"value":"work"`, `"value":"Work"`, 1),
+			"stale-read", "their histories at operation 0; measuring a rate", exit.Invalid},
+		// One pass of the saved schedule is no fix.
+		{"another build", history, "fix", "since the store has another build", exit.Unknown},
+	} {
+		addFile(t, filepath.Join(colleague.dir, "history.jsonl"), r.history)
+		code, stdout, _ := colleague.run(t, "replay", "history.jsonl", "--trust", "-n=1",
+			"--runs-dir", r.name, "--binary", filepath.Join(programs, r.build))
+		if code != r.code || !strings.Contains(stdout, r.want) {
+			t.Errorf("%s: exit code %d, want %d and %q", r.name, code, r.code, r.want)
+		}
+	}
+}
