@@ -297,9 +297,12 @@ func runOn(t *testing.T, w Workload, wrong string) (*history.History, []byte) {
 	synctest.Test(t, func(t *testing.T) {
 		start = time.Now()
 		var wg sync.WaitGroup
-		for range 5 {
+		for i := range 5 {
 			left := 60
 			wg.Go(func() {
+				// Pauses last whole milliseconds, so no two clients ever run at the same moment, and the
+				// seeds decide the run.
+				time.Sleep(time.Duration(i) * time.Microsecond)
 				client(t.Context(), func() (op history.Op, more bool) {
 					op, _ = ops.Next(0, 0)
 					left--
