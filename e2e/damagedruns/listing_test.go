@@ -54,7 +54,7 @@ func TestEveryCheckerAndReasonHasARow(t *testing.T) {
 	})
 	t.Run("skips", func(t *testing.T) {
 		for _, at := range src.untypedSkips() {
-			t.Errorf("%s: call Result.Skip, so that the reason has a type and needs a row", at)
+			t.Errorf("%s: call Result.Skip with a constant, so that the reason needs a row", at)
 		}
 	})
 	t.Run("reasons", func(t *testing.T) {
@@ -170,7 +170,8 @@ func (s *source) checkers() map[string]string {
 }
 
 // untypedSkips returns the positions at which a result with a reason becomes not observable, other
-// than by Result.Skip or by a waiver, which the user asks for.
+// than by Result.Skip or by a waiver, which the user asks for. It also returns those at which any
+// text becomes a reason for Result.Skip.
 func (s *source) untypedSkips() (all []string) {
 	note := func(values ...ast.Expr) {
 		for _, value := range values {
@@ -189,6 +190,11 @@ func (s *source) untypedSkips() (all []string) {
 				return n.Name.Name != "Skip" && n.Name.Name != "waive"
 			case *ast.AssignStmt:
 				note(n.Rhs...)
+			case *ast.CallExpr:
+				if to := s.info.Types[n.Fun]; to.IsType() && strings.HasSuffix(nameOf(to.Type), "SkipReason") &&
+					!strings.HasSuffix(nameOf(s.info.TypeOf(n.Args[0])), "Reason") {
+					all = append(all, s.files.Position(n.Pos()).String())
+				}
 			case *ast.CompositeLit:
 				if len(n.Elts) > 1 && nameOf(s.info.TypeOf(n)) == "check.Result" {
 					note(n.Elts...)

@@ -69,6 +69,9 @@ func noise() []oddity {
 			}
 			r.header = fmt.Sprintf("ETag: \"%x\"\r\n", crc32.ChecksumIEEE(encode(r.body)))
 		}}, reasons: []string{"a request had an ID that no write had returned", string(api.OtherBody)}},
+		{trait: trait{name: "a weak ETag that is never the same", after: func(r *request) {
+			r.header = fmt.Sprintf("ETag: W/\"%d\"\r\n", r.rng.Uint32())
+		}}},
 		{trait: trait{name: "the response with a random ID is lost", before: randomID,
 			after: on("order", func(r *request) {
 				if r.clusters == 1 && r.Term > r.firstTerm && r.created%keptOrders == 0 {

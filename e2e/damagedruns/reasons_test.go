@@ -68,6 +68,7 @@ func reasonRows() map[string][]reasonRow {
 	return map[string][]reasonRow{"timeline.crashReason": crashRows(),
 		"outage.exemptionReason": outageRows(),
 		"check.SkipReason":       slices.Concat(skipRows(), workloadSkipRows()),
+		"trace.SkipReason":       traceSkipRows(),
 		"check.doubtReason":      declineRows()}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/observe/nodeusage"
@@ -42,6 +43,10 @@ func skipRows() (all []reasonRow) {
 		d.usage = append(encode(nodeusage.Sample{Node: d.bystander}), d.usage...)
 	}, "resource usage was not measured while the clients were idle",
 		"no node with a data directory was seen to recover from a crash state")
+	add(0, func(d *draft) {
+		d.CrashStates = true
+		d.observe(d.end, crashstate.SummaryObservation, d.bystander, `{"untestable":"a node"}`)
+	}, "crash states cannot be tested in isolation for ")
 	add(unseenFromOutside|alarmed|onlyInLogs|brokenRaft, func(d *draft) {
 		d.Attached = &history.Attached{LoadBalancer: d.victim}
 	}, "raftcheck cannot see these nodes exit, and has no logs without attach.log",

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
@@ -52,9 +51,12 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 		found = append(found, crashStateFinding(f, pattern))
 	}
 	if failed+results.Recovered == 0 {
-		const noRecovery SkipReason = "no node with a data directory was seen to recover from a " +
-			"crash state"
-		return notObservable(property, cmp.Or(SkipReason(whyUntestable(results)), noRecovery))
+		res := notObservable(property,
+			"no node with a data directory was seen to recover from a crash state")
+		if results.Untestable != "" {
+			res.Skip(untestable, results.Untestable)
+		}
+		return res
 	}
 	summary := phrase.Count(results.Recovered, "crash state") + " recovered"
 	if failed > 0 {
@@ -67,8 +69,8 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 		summary += fmt.Sprintf(", %d skipped because %s", results.Skipped,
 			crashstate.DescribeOutside(results.Outside))
 	}
-	if why := whyUntestable(results); why != "" {
-		summary += "; " + why
+	if results.Untestable != "" {
+		summary += "; " + string(untestable) + results.Untestable
 	}
 	summarizeExits(found, in.Promises.Nodes)
 	res := resultOf(property, summary, found)
@@ -76,13 +78,8 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 	return res
 }
 
-// whyUntestable says why a node could not be tested, or returns "".
-func whyUntestable(r crashstate.Results) string {
-	if r.Untestable == "" {
-		return ""
-	}
-	return "crash states cannot be tested in isolation for " + r.Untestable
-}
+// untestable is followed by [crashstate.Summary.Untestable].
+const untestable SkipReason = "crash states cannot be tested in isolation for "
 
 // crashStateFinding describes a node that failed to start on a crash state. pattern is the alarm
 // pattern that the node's output matched, or nil. If the node exited, [summarizeExits] adds the

@@ -68,9 +68,12 @@ func (c traceChecker) promise() Promise {
 // result has a finding for each unusable trace.
 func (c traceChecker) Check(_ context.Context, in *Input) Result {
 	traces, err := in.traceSet()
+	why, hasNoTraces := errors.AsType[trace.SkipReason](err)
 	switch {
-	case errors.Is(err, trace.ErrNoLogs), errors.Is(err, trace.ErrNoTrace), errors.Is(err, errSharded):
-		return notObservable(c.property, SkipReason(err.Error()))
+	case hasNoTraces:
+		return c.result(trace.Result{NotObservable: why})
+	case errors.Is(err, errSharded):
+		return notObservable(c.property, sharded)
 	case err != nil:
 		return unknown(c.property, "%v", err)
 	}
@@ -84,9 +87,13 @@ func (c traceChecker) Check(_ context.Context, in *Input) Result {
 	case err != nil:
 		return Result{Property: c.property, Reason: err.Error(), Code: reason.CodeOf(err)}
 	}
+	return c.result(traced)
+}
+
+func (c traceChecker) result(traced trace.Result) Result {
 	res := resultOf(c.property, traced.Summary, fromTraces(traced.Findings))
 	if traced.NotObservable != "" {
-		res.Skip(SkipReason(traced.NotObservable), "")
+		res.Skip(SkipReason(traced.NotObservable), traced.Details)
 	}
 	return res
 }

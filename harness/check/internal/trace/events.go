@@ -96,15 +96,16 @@ type Set struct {
 }
 
 // These errors of [Read] say that the run has no traces.
-var (
-	ErrNoLogs  = errors.New("there are no node logs")
-	ErrNoTrace = errors.New("the nodes print no trace")
+const (
+	errNoLogs  SkipReason = "there are no node logs"
+	errNoTrace SkipReason = "the nodes print no trace"
 )
 
-// Read reads the traces of the nodes from dir, the directory of the run with the history h.
+// Read reads the traces of the nodes from dir, the directory of the run with the history h. If there
+// are none, the error is a [SkipReason].
 func Read(dir fs.FS, nodes []string, h *history.History) (*Set, error) {
 	if dir == nil {
-		return nil, ErrNoLogs
+		return nil, errNoLogs
 	}
 	faults, declared := timeline.Attempted(h), declaredTraces(h)
 	r := &traceReader{filesTruncated: faults.ShortenFiles,
@@ -119,7 +120,7 @@ func Read(dir fs.FS, nodes []string, h *history.History) (*Set, error) {
 		}
 	}
 	if len(r.set.traces) == 0 && len(r.set.Dropped) == 0 {
-		return nil, ErrNoTrace
+		return nil, errNoTrace
 	}
 	r.set.applied.finish(r.set.traces)
 	r.set.hasEvent = r.eventsByBuild[0]

@@ -27,7 +27,8 @@ func (set *Set) Replay(h *history.History, effects Effects) (Result, error) {
 	case errors.Is(err, errModelLimit):
 		return Result{}, err
 	case err != nil:
-		return Result{NotObservable: err.Error()}, nil //nolint:nilerr // the traces show too little
+		//nolint:nilerr // the traces show too little
+		return Result{NotObservable: "the log cannot be replayed", Details: ": " + err.Error()}, nil
 	}
 	calls, err := h.Calls()
 	if err != nil {
@@ -40,8 +41,9 @@ func (set *Set) Replay(h *history.History, effects Effects) (Result, error) {
 	if len(res.Findings) == 0 && (c.skipped > 0 || c.checked == 0) {
 		res.NotObservable = "the history has no operations to compare with the log"
 		if c.skipped > 0 {
-			res.NotObservable = fmt.Sprintf("%s could not be compared with the log, because this "+
-				"check does not support that type of operation", phrase.Count(c.skipped, "operation"))
+			res.NotObservable = "this check does not support every type of operation"
+			res.Details = ", so " + phrase.Count(c.skipped, "operation") +
+				" could not be compared with the log"
 		}
 	}
 	return res, nil

@@ -83,8 +83,7 @@ func execute(all *appliedLog) (*replay, error) {
 	}
 	for i, index := range all.indices() {
 		if want := uint64(i + 1); index != want {
-			return nil, fmt.Errorf("the log cannot be replayed: no trace shows that index %d was applied",
-				want)
+			return nil, fmt.Errorf("no trace shows that index %d was applied", want)
 		}
 		e := all.entries[index]
 		if reason := r.applyEntry(e); reason != "" {

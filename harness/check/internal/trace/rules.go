@@ -119,7 +119,8 @@ func (r Rule) Check(set *Set) Result {
 	i := slices.IndexFunc(r.requiredEvents, func(ev string) bool { return !set.hasEvent[ev] })
 	switch {
 	case i >= 0 && (len(found) == 0 || !r.hasDirectEvidence):
-		res.Findings, res.NotObservable = nil, set.describeMissing(r.requiredEvents[i])
+		res.Findings = nil
+		res.NotObservable, res.Details = set.describeMissing(r.requiredEvents[i])
 	case summary == "" && len(found) == 0:
 		return Result{NotObservable: "nothing in the traces exercised this rule"}
 	}
@@ -127,18 +128,18 @@ func (r Rule) Check(set *Set) Result {
 }
 
 // describeMissing says why a rule that needs an event cannot be checked.
-func (set *Set) describeMissing(event string) string {
+func (set *Set) describeMissing(event string) (_ SkipReason, details string) {
 	who := "no node printed"
 	switch {
 	case event == twoTraces:
-		return "this rule compares nodes, but fewer than two nodes printed a trace"
+		return "this rule compares nodes, but fewer than two nodes printed a trace", ""
 	case event == appliedByTwo:
-		return "this rule compares nodes, but no two nodes printed an apply event for the same entry"
+		return "this rule compares nodes, but no two nodes printed an apply event for the same entry", ""
 	case event == eachTerm:
-		return "this rule needs a become_follower event in each term, but the traces lack some"
+		return "this rule needs a become_follower event in each term, but the traces lack some", ""
 	case set.upgraded:
 		who = "one of the two builds did not print"
 	}
-	return fmt.Sprintf("this rule needs the trace event %q, which %s; see docs/reference/TRACE.md",
-		event, who)
+	return "this rule needs the trace event",
+		fmt.Sprintf(" %q, which %s; see docs/reference/TRACE.md", event, who)
 }

@@ -27,9 +27,16 @@ type Result struct {
 	Summary  string
 	Findings []Finding
 	// NotObservable says why the traces cannot show whether the promise was kept, or is empty. If it
-	// is set, there are no findings.
-	NotObservable string
+	// is set, there are no findings. Details may continue its text.
+	NotObservable SkipReason
+	Details       string
 }
+
+// SkipReason says why the traces cannot show whether a promise was kept.
+type SkipReason string
+
+// Error implements error, for the reasons that concern all promises.
+func (r SkipReason) Error() string { return string(r) }
 
 // Finding is a violation of a promise. Its fields mean the same as those of a finding of package
 // check, which imports this package.
