@@ -117,6 +117,9 @@ func (p *project) requireChecker(t *testing.T, runs string) {
 
 func (s *story) knownIssueHidesIt(t *testing.T) {
 	s.write(t, "known.yaml", s.knownIssues)
+	if s.secondFailure != "" {
+		s.acceptSecondFailure(t)
+	}
 	decide(t, exit.Valid, s.budget(3), func(budgetFlag string) int {
 		code, result := s.night(t, budgetFlag, "--known=known.yaml")
 		f := s.failureIn(result)
@@ -129,6 +132,24 @@ func (s *story) knownIssueHidesIt(t *testing.T) {
 		}
 		return code
 	})
+}
+
+// acceptSecondFailure requires that the known issue of one request leaves the other request that
+// shows the bug open, and adds the entry that the night offers for it.
+func (s *story) acceptSecondFailure(t *testing.T) {
+	t.Helper()
+	result := s.decidedNight(t, exit.Invalid, s.budget(3), "--known=known.yaml")
+	for _, f := range result.Failures {
+		if (f.Known == "") != strings.HasPrefix(f.Title, s.secondFailure) {
+			t.Fatalf("got %+v, want all but %q known", result.Failures, s.secondFailure)
+		}
+	}
+	for _, plan := range result.Plans {
+		if strings.HasPrefix(plan.Failure, s.secondFailure) {
+			s.knownIssues += plan.Entry
+		}
+	}
+	s.write(t, "known.yaml", s.knownIssues)
 }
 
 func (s *story) knownIssueHidesNoOtherKind(t *testing.T) {
@@ -196,7 +217,10 @@ func (s *story) gateClearsFix(t *testing.T) {
 	if s.unreleasable {
 		old = release
 	}
-	const forSpeed = 3 * time.Minute
+	forSpeed := 3 * time.Minute
+	if s.store() == "groups" { // three nodes add pairs for failover, and reference runs
+		forSpeed = 12 * time.Minute
+	}
 	failures := s.gate(t, old, fix, exit.Valid, forSpeed+s.budget(4), "--regressions=kept")
 	if len(failures) > 0 {
 		t.Errorf("NEW has the failures %q, want none", failures)

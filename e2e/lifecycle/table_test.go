@@ -52,6 +52,9 @@ type kind struct {
 	// needs has the store's own writes that the bug needs. The row then uses the notes of the store
 	// with groups.
 	needs string
+	// secondFailure is how the bug shows in another of the store's own requests. Nothing in a run
+	// proves that both have one cause, so it needs a known issue of its own.
+	secondFailure string
 }
 
 // store returns the name of the row's program in testdata.
@@ -134,7 +137,8 @@ var storyKinds = []kind{
 		checker: "same-responses", similar: "state-survives requests-work", slowness: 3,
 		settings: oneClient},
 	{bug: "liked-twice", needs: "like", failure: "unlike a calm cluster: like", setup: namespaces,
-		checker: "same-as-reference", slowness: 2, settings: oneClient},
+		checker: "same-as-reference", secondFailure: "unlike a calm cluster: notes", slowness: 2,
+		settings: oneClient},
 	{bug: "few-likes", needs: "like", failure: "condition broken: like", setup: namespaces,
 		checker: "stated-promises", slowness: 2, settings: oneClient},
 }

@@ -4,7 +4,7 @@ election_timeout: 300ms
 max_nodes: 3
 port: 8080
 node:
-  args: ["--id={{.Node.ID}}", '--hosts={{nodes "ADDR" "," .Nodes}}']
+  args: ["--id={{.Node.ID}}", '--hosts={{nodes "ADDR" "," .Nodes}}', --groups=1]
   data: /data
 errors: [{status: [421], is: fail}]
 status:

@@ -38,9 +38,10 @@ var groups = []struct{ name, bug string }{
 func main() {
 	self := flag.String("id", "", "name of this node")
 	hostList := flag.String("hosts", "", "addresses of n1, n2 and so on, separated by commas")
+	count := flag.Int("groups", len(groups), "number of Raft groups; the notes need only one")
 	flag.Parse()
 	hosts := strings.Split(*hostList, ",")
-	for i, group := range groups {
+	for i, group := range groups[:*count] {
 		cfg := config{group: group.name, peers: map[raft.ID]string{}}
 		if build == group.bug {
 			cfg.bug = build
