@@ -92,3 +92,18 @@ func (c *Client) SetMessageFaults(ctx context.Context, args MessageArgs) (Messag
 func (c *Client) MessageCounts(ctx context.Context) (MessageResult, error) {
 	return call[MessageResult](ctx, c, OpMailed, nil)
 }
+
+// CheckFaults returns an error if the faults of what is sent to an address are invalid.
+func CheckFaults(a netip.Addr, delay time.Duration, fractions ...float64) error {
+	if !a.Is4() || delay < 0 {
+		return Errorf(Refused, "faults on the link to %v: want an IPv4 address and a "+
+			"delay of 0 or more", a)
+	}
+	for _, x := range fractions {
+		if !(x >= 0 && x <= 1) { // also true for NaN
+			return Errorf(Refused, "faults on the link to %v: the fraction %v is not "+
+				"between 0 and 1", a, x)
+		}
+	}
+	return nil
+}

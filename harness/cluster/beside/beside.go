@@ -24,6 +24,8 @@ type Host struct {
 	Node sut.Node
 	// Agent is the connection to the node's fault agent.
 	Agent *wire.Client
+	// Relay injects the faults of messages. If it is nil, Agent does.
+	Relay Relay
 	// Peers holds the hosts of all nodes of the cluster, including this one, and the addresses of its
 	// other services. The map is shared and must not change any more.
 	Peers map[sut.NodeID]*Host

@@ -52,13 +52,26 @@ func (h *Host) Shaped(ctx context.Context) (map[sut.NodeID]wire.LinkCount, error
 	return byNode(h, res.Counts), h.wrapError("count packets of", err)
 }
 
+// Relay performs [wire.OpMail] and [wire.OpMailed].
+type Relay interface {
+	SetMessageFaults(context.Context, wire.MessageArgs) (wire.MessageResult, error)
+	MessageCounts(context.Context) (wire.MessageResult, error)
+}
+
+func (h *Host) relay() Relay {
+	if h.Relay != nil {
+		return h.Relay
+	}
+	return h.Agent
+}
+
 // Mail implements [cluster.Pod].
 func (h *Host) Mail(
 	ctx context.Context, f sut.Framing, to map[sut.NodeID]wire.MessageFaults, seed uint64,
 ) error {
 	messages, err := byAddress(h, to)
 	if err == nil {
-		_, err = h.Agent.SetMessageFaults(ctx,
+		_, err = h.relay().SetMessageFaults(ctx,
 			wire.MessageArgs{Framing: wire.Framing(f), To: messages, Seed: seed})
 	}
 	return h.wrapError("relay messages of", err)
@@ -66,6 +79,6 @@ func (h *Host) Mail(
 
 // Mailed implements [cluster.Pod].
 func (h *Host) Mailed(ctx context.Context) (map[sut.NodeID]wire.MessageCount, error) {
-	res, err := h.Agent.MessageCounts(ctx)
+	res, err := h.relay().MessageCounts(ctx)
 	return byNode(h, res.Counts), h.wrapError("count messages of", err)
 }

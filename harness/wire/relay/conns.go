@@ -1,4 +1,4 @@
-package network
+package relay
 
 import (
 	"bufio"
@@ -6,10 +6,6 @@ import (
 	"net"
 	"net/netip"
 	"sync"
-	"syscall"
-	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/harness/wire"
 )
@@ -27,6 +23,8 @@ type relayedConns struct {
 type relayedConn struct {
 	to         netip.AddrPort
 	node, peer *net.TCPConn
+	// dial opens a further connection to the peer.
+	dial func(context.Context) (net.Conn, error)
 
 	once sync.Once
 	stop context.CancelFunc // ends the context of run
@@ -44,7 +42,7 @@ func (c *relayedConn) abort() {
 }
 
 // serve accepts and relays connections until lis is closed.
-func (cs *relayedConns) serve(lis *net.TCPListener, f wire.Framing, r *messageRelay) {
+func (cs *relayedConns) serve(n Network, lis *net.TCPListener, f wire.Framing, r *messageRelay) {
 	cs.running.Go(func() {
 		for {
 			conn, err := lis.AcceptTCP()
@@ -54,7 +52,7 @@ func (cs *relayedConns) serve(lis *net.TCPListener, f wire.Framing, r *messageRe
 			cs.running.Go(func() {
 				ctx, stop := context.WithCancel(context.Background())
 				defer stop()
-				c, err := connect(ctx, conn, stop)
+				c, err := connect(ctx, n, conn, stop)
 				if err != nil { // reset, as if the peer were down
 					_ = conn.SetLinger(0)
 					_ = conn.Close()
@@ -95,72 +93,25 @@ func (cs *relayedConns) abortMatching(matches func(netip.Addr) bool) {
 
 func (cs *relayedConns) wait() { cs.running.Wait() }
 
-const (
-	// dialTimeout bounds how long a peer may take to accept a connection; the node then retries.
-	dialTimeout = time.Second
-	// ackTimeout is how long data to a peer may stay unacknowledged. A node with a direct
-	// connection would notice such a peer, too.
-	ackTimeout = 2 * time.Second
-)
-
 // connect connects to the address that the node dialed.
-func connect(ctx context.Context, node *net.TCPConn, stop func()) (*relayedConn, error) {
+func connect(ctx context.Context, n Network, node *net.TCPConn, stop func()) (*relayedConn, error) {
 	to, err := originalDestination(node)
 	if err != nil {
 		return nil, err
 	}
-	peer, err := dialPeer(ctx, to)
+	dial := func(ctx context.Context) (net.Conn, error) { return dialPeer(ctx, n.Source(), to) }
+	peer, err := dial(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return &relayedConn{to: to, node: node, peer: peer.(*net.TCPConn), stop: stop}, nil
-}
-
-// dialPeer opens a connection that is not redirected.
-func dialPeer(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
-	d := net.Dialer{Timeout: dialTimeout, Control: func(_, _ string, raw syscall.RawConn) error {
-		var err error
-		controlErr := raw.Control(func(fd uintptr) {
-			err = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_MARK, relayMark)
-			if err == nil {
-				err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT,
-					int(ackTimeout.Milliseconds()))
-			}
-		})
-		if controlErr != nil {
-			return controlErr
-		}
-		return err
-	}}
-	return d.DialContext(ctx, "tcp4", to.String())
-}
-
-// originalDestination returns where a connection was going before it was redirected.
-func originalDestination(conn *net.TCPConn) (to netip.AddrPort, err error) {
-	raw, err := conn.SyscallConn()
-	if err != nil {
-		return to, err
-	}
-	controlErr := raw.Control(func(fd uintptr) {
-		// The kernel returns a sockaddr_in, which fits into the first bytes of this type.
-		var got *unix.IPv6Mreq
-		got, err = unix.GetsockoptIPv6Mreq(int(fd), unix.SOL_IP, unix.SO_ORIGINAL_DST)
-		if err == nil {
-			b := got.Multiaddr
-			to = netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[4:8])), uint16(b[2])<<8|uint16(b[3]))
-		}
-	})
-	if controlErr != nil {
-		return to, controlErr
-	}
-	return to, err
+	return &relayedConn{to: to, node: node, peer: peer.(*net.TCPConn), dial: dial, stop: stop}, nil
 }
 
 // run relays data in both directions until both sides have finished or one connection breaks.
 func (c *relayedConn) run(ctx context.Context, f wire.Framing, r *messageRelay) {
 	if !hasFrames(f) {
 		x := &exchange{relay: r, framing: f, to: c.to, node: c.node, peer: c.peer, abort: c.abort,
-			dial: func(ctx context.Context) (net.Conn, error) { return dialPeer(ctx, c.to) }}
+			dial: c.dial}
 		x.run(ctx)
 		return
 	}

@@ -1,4 +1,4 @@
-package network
+package relay
 
 import (
 	"bufio"
@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/wire"
-	"github.com/raftcheck/raftcheck/nemesis/agent/netem"
 )
 
 // messageRelay forwards the messages between nodes, and decides which are delayed, duplicated or
@@ -231,7 +230,7 @@ func checkMessageArgs(args wire.MessageArgs) error {
 		return nil
 	}
 	for a, m := range args.To {
-		if err := netem.CheckFaults(a, m.Delay, m.Duplicate, m.Late, m.Loss); err != nil {
+		if err := wire.CheckFaults(a, m.Delay, m.Duplicate, m.Late, m.Loss); err != nil {
 			return err
 		}
 	}

@@ -216,24 +216,9 @@ func (e *Emulator[P]) Counts() map[netip.Addr]wire.LinkCount {
 // CheckLinks returns an error if a link is invalid.
 func CheckLinks(to map[netip.Addr]wire.Link) error {
 	for a, l := range to {
-		err := CheckFaults(a, min(l.Delay, l.Jitter), l.Loss, l.Duplicate, l.Reorder, l.Corrupt)
+		err := wire.CheckFaults(a, min(l.Delay, l.Jitter), l.Loss, l.Duplicate, l.Reorder, l.Corrupt)
 		if err != nil {
 			return err
-		}
-	}
-	return nil
-}
-
-// CheckFaults returns an error if the faults of what is sent to an address are invalid.
-func CheckFaults(a netip.Addr, delay time.Duration, fractions ...float64) error {
-	if !a.Is4() || delay < 0 {
-		return wire.Errorf(wire.Refused, "faults on the link to %v: want an IPv4 address and a "+
-			"delay of 0 or more", a)
-	}
-	for _, x := range fractions {
-		if !(x >= 0 && x <= 1) { // also true for NaN
-			return wire.Errorf(wire.Refused, "faults on the link to %v: the fraction %v is not "+
-				"between 0 and 1", a, x)
 		}
 	}
 	return nil

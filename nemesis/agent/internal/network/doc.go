@@ -1,3 +1,3 @@
 // Package network injects faults into the network namespace that the agent shares with a node: it
-// cuts and shapes links, resets connections, relays messages and changes the node's address.
+// cuts and shapes links, resets connections, redirects messages, and changes the node's address.
 package network

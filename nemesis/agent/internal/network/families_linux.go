@@ -8,6 +8,6 @@ import (
 // Families returns the operations of all network faults.
 func Families() []op.Family {
 	return []op.Family{(&firewall{}).family(), (&resetter{}).family(), (&shaper{}).family(),
-		(&relay{}).family(), (&fence{}).family(),
+		relayFamily(), (&fence{}).family(),
 		{Ops: map[string]op.Handler{wire.OpMove: op.WithArgs(changeAddress)}}}
 }
