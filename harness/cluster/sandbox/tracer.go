@@ -17,6 +17,9 @@ const (
 	OpWait   = "wait"   // the ID of a process -> [End], when it has ended
 	OpFreeze = "freeze" // whether all processes are suspended
 	OpWipe   = "wipe"   // empties the data directory
+	// OpRedirect takes [RedirectArgs]. The first process can have sockets in the network of a sandbox:
+	// it binds them to [CreateArgs.Addr]. Their connections are never redirected.
+	OpRedirect = "redirect"
 )
 
 // CreateArgs describe a new sandbox. The tracer chooses its directories.
@@ -36,6 +39,17 @@ type StartArgs struct {
 	// Stdout and Stderr are descriptors of the caller.
 	Stdout int `json:"stdout"`
 	Stderr int `json:"stderr"`
+}
+
+// RedirectArgs replace the TCP connections that go to a listener in the sandbox, and not to the
+// address that was dialed.
+type RedirectArgs struct {
+	Peers []netip.Addr `json:"peers"`
+	// Port is the port of the peers, or 0 for all.
+	Port         uint16 `json:"port"`
+	ListenerPort uint16 `json:"listener_port"`
+	// Reset has the peers whose present connections to Port are reset.
+	Reset []netip.Addr `json:"reset"`
 }
 
 // End says how a process has ended. Code is its exit code, or 128 plus the number of a signal.

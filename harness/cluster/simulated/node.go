@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
 	"github.com/raftcheck/raftcheck/harness/observe/antithesis"
 	"github.com/raftcheck/raftcheck/harness/wire"
+	"github.com/raftcheck/raftcheck/harness/wire/relay"
 )
 
 // node implements [pod.Runner] with ops of the tracer.
@@ -18,6 +19,7 @@ type node struct {
 	*pod.Pod
 	conn  net.Conn   // the sandbox exists while it is open
 	pipes *pod.Pipes // copy the node's output to its log; nil until that is open
+	relay relay.Relay
 }
 
 // create has the tracer create the node's sandbox.
@@ -34,13 +36,14 @@ func (n *node) create(ctx context.Context, spec cluster.Spec) (err error) {
 	if err := agent.Call(ctx, sandbox.OpCreate, args, nil); err != nil {
 		return err
 	}
+	n.relay.Network, n.Relay = &redirector{node: n}, &n.relay
 	return n.ConnectAgent(ctx, agent, func() string { return "" })
 }
 
 // remove ends the sandbox, and closes the log.
 func (n *node) remove() (err error) {
 	if n.conn != nil {
-		err = n.conn.Close()
+		err = errors.Join(n.relay.Close(), n.conn.Close())
 	}
 	if n.pipes != nil {
 		n.pipes.Close()

@@ -25,11 +25,11 @@ func ClientAddr() netip.Addr { return pod.Address(sandbox.Subnet(), pod.FirstDri
 // Abilities returns the capabilities that faults need, and says which are missing.
 func Abilities() (all []wire.Ability) {
 	for _, name := range []string{wire.SignalProcesses, wire.CutLinks, wire.ResetLinks,
-		wire.ShapeLinks, wire.SkewClocks, wire.SkewMonotonic, wire.FreezeProcesses} {
+		wire.ShapeLinks, wire.RelayMessages, wire.SkewClocks, wire.SkewMonotonic,
+		wire.FreezeProcesses} {
 		all = append(all, wire.Ability{Name: name})
 	}
 	return append(all,
-		wire.Ability{Name: wire.RelayMessages, Missing: "the runtime sim does not relay messages"},
 		wire.Ability{Name: wire.BreakDisks, Missing: "the runtime sim has no disk faults"},
 		wire.Ability{Name: wire.LimitNodes, Missing: errNoLimits.Error()})
 }

@@ -43,10 +43,10 @@ type Host struct {
 	Refused map[netip.Addr]bool
 
 	*Network
-	name     string
-	addr     netip.Addr
-	sockets  []*Socket // that have a port and are not closed
-	lastPort uint16
+	name            string
+	addr, firstAddr netip.Addr
+	sockets         []*Socket // that have a port and are not closed
+	lastPort        uint16
 
 	cut     wire.CutArgs
 	dropped map[netip.Addr]uint64
@@ -54,6 +54,8 @@ type Host struct {
 	shaped  map[netip.Addr]wire.Link
 	pump    *world.Timer // takes the next packet out of shaper
 	links   map[netip.Addr]*link
+
+	redirection Redirection
 }
 
 // link is the way from one host to an address. Its packets stay in order.
@@ -64,7 +66,7 @@ type link struct {
 
 // AddHost adds a host. name selects its random streams.
 func (n *Network) AddHost(name string, addr netip.Addr) *Host {
-	h := &Host{Network: n, name: name, addr: addr, Opened: map[netip.Addr]int{},
+	h := &Host{Network: n, name: name, addr: addr, firstAddr: addr, Opened: map[netip.Addr]int{},
 		Refused: map[netip.Addr]bool{}, dropped: map[netip.Addr]uint64{},
 		shaper: netem.New[*packet](), links: map[netip.Addr]*link{}}
 	n.hosts[addr] = h

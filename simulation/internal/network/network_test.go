@@ -111,3 +111,20 @@ func TestOtherNetworksAreRefusedAndRemembered(t *testing.T) {
 		t.Errorf("got %v and %v", err, h.Refused)
 	}
 }
+
+func TestOnlyUnacknowledgedDataEndsAConnectionWithAUserTimeout(t *testing.T) {
+	x := newTwoHosts(t, 1)
+	x.client.UserTimeout = time.Second
+	x.pass(time.Second)
+	x.client.Write([]byte("arrives"))
+	x.pass(time.Second / 2)
+	x.hosts[1].Cut(wire.CutArgs{From: []netip.Addr{x.hosts[0].Addr()}})
+	x.pass(time.Minute)
+	x.client.Write([]byte("is lost"))
+	if x.pass(time.Second - time.Millisecond); x.client.State != Connected {
+		t.Fatal("the connection has ended too early")
+	}
+	if x.pass(2 * time.Millisecond); x.client.State != Closed {
+		t.Error("the connection is still open")
+	}
+}

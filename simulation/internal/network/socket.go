@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 	"syscall"
+	"time"
 )
 
 // The ports that are given to sockets that choose none, as on Linux.
@@ -30,6 +31,10 @@ type Socket struct {
 	Local, Remote netip.AddrPort
 	// SharesPort stands for SO_REUSEPORT, and ReusesAddr for SO_REUSEADDR.
 	SharesPort, ReusesAddr bool
+	// IsGuest says that it belongs to a program of another host; see [Socket.Visit].
+	IsGuest bool
+	// UserTimeout stands for TCP_USER_TIMEOUT. It is 0 for none.
+	UserTimeout time.Duration
 	// Err is the error that the program has not learned of yet, or 0.
 	Err syscall.Errno
 	// OnChange is called when the network has changed the socket. It may be nil.
@@ -114,12 +119,14 @@ func (h *Host) freePort() (uint16, bool) {
 	return 0, false
 }
 
+func loopback() netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 0, 1}) }
+
 // route returns the addresses from which and to which the socket sends, if a program names to. It
 // binds the socket if necessary.
 func (s *Socket) route(to netip.AddrPort) (from, _ netip.AddrPort, err error) {
-	h, loopback := s.host, netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	h := s.host
 	if to.Addr().IsUnspecified() {
-		to = netip.AddrPortFrom(loopback, to.Port())
+		to = netip.AddrPortFrom(loopback(), to.Port())
 	}
 	if !h.isOwn(to.Addr()) && !h.subnet.Contains(to.Addr()) {
 		h.Refused[to.Addr()] = true
@@ -134,7 +141,7 @@ func (s *Socket) route(to netip.AddrPort) (from, _ netip.AddrPort, err error) {
 	case !source.IsUnspecified():
 		return s.Local, to, err
 	case to.Addr().IsLoopback():
-		return netip.AddrPortFrom(loopback, s.Local.Port()), to, err
+		return netip.AddrPortFrom(loopback(), s.Local.Port()), to, err
 	}
 	return netip.AddrPortFrom(h.addr, s.Local.Port()), to, err
 }

@@ -29,6 +29,8 @@ type stream struct {
 	EOF bool
 
 	peer *Socket
+	// target is where its packets go: to the remote address, unless they are redirected.
+	target netip.AddrPort
 	// isOrphan says that the program has closed the socket.
 	isOrphan bool
 
@@ -99,14 +101,17 @@ func (s *Socket) Accept() (c *Socket) {
 
 // dial makes the handshake.
 func (s *Socket) dial() {
+	if s.target = s.Remote; s.host.redirection.covers(s) {
+		s.target = netip.AddrPortFrom(loopback(), s.host.redirection.ListenerPort)
+	}
 	isWanted := func() bool { return s.State == Connecting }
 	timeout := s.host.world.After(connectTimeout, func() {
 		if isWanted() {
 			s.fail(syscall.ETIMEDOUT)
 		}
 	})
-	s.host.insist(packet{to: s.Remote.Addr(), isData: true, arrive: func(h *Host) {
-		listener := h.listenerAt(s.Remote)
+	s.host.insist(packet{to: s.target.Addr(), isData: true, arrive: func(h *Host) {
+		listener := h.listenerAt(s.target)
 		h.insist(packet{to: s.Local.Addr(), arrive: func(*Host) {
 			if timeout.Stop(); isWanted() && listener == nil {
 				s.fail(syscall.ECONNREFUSED)
@@ -130,8 +135,9 @@ func (h *Host) listenerAt(a netip.AddrPort) *Socket {
 // establish connects a client to a new socket, which listener gets when the handshake ends.
 func (s *Socket) establish(listener *Socket) {
 	s.State = Connected
-	s.peer = &Socket{host: listener.host, State: Connected, Local: s.Remote, Remote: s.Local,
-		SharesPort: listener.SharesPort, ReusesAddr: listener.ReusesAddr, stream: stream{peer: s}}
+	s.peer = &Socket{host: listener.host, State: Connected, Local: s.target, Remote: s.Local,
+		SharesPort: listener.SharesPort, ReusesAddr: listener.ReusesAddr, IsGuest: listener.IsGuest,
+		UserTimeout: listener.UserTimeout, stream: stream{peer: s, target: s.Local}}
 	s.host.Opened[s.Remote.Addr()]++
 	s.sendSegment(segment{listener: listener})
 	s.changed()
@@ -168,7 +174,14 @@ func (s *Socket) flush() {
 func (s *Socket) sendSegment(seg segment) {
 	n := s.sent
 	s.sent++
-	s.host.insist(packet{to: s.Remote.Addr(), size: len(seg.data), isData: len(seg.data) > 0,
+	if s.UserTimeout > 0 {
+		s.host.world.After(s.UserTimeout, func() {
+			if s.State == Connected && s.acked <= n {
+				s.Abort()
+			}
+		})
+	}
+	s.host.insist(packet{to: s.target.Addr(), size: len(seg.data), isData: len(seg.data) > 0,
 		arrive: func(*Host) { s.peer.receive(n, seg) },
 	}, func() bool { return s.State == Connected }, func() bool { return s.sent > n+1 })
 }
@@ -209,7 +222,7 @@ func (s *Socket) acknowledge() {
 	}
 	n, sender := s.received, s.peer
 	s.told = n
-	s.host.insist(packet{to: s.Remote.Addr(), arrive: func(*Host) {
+	s.host.insist(packet{to: s.target.Addr(), arrive: func(*Host) {
 		wasFull := sender.Room() == 0
 		sender.acked = max(sender.acked, n)
 		if sender.flush(); wasFull {
@@ -232,7 +245,7 @@ func (s *Socket) Consume(n int) {
 func (s *Socket) Abort() {
 	if peer := s.peer; s.State == Connected && peer != nil {
 		isWanted := func() bool { return peer.State == Connected }
-		s.host.insist(packet{to: s.Remote.Addr(), arrive: func(*Host) {
+		s.host.insist(packet{to: s.target.Addr(), arrive: func(*Host) {
 			if isWanted() {
 				peer.fail(syscall.ECONNRESET)
 			}

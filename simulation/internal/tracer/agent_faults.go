@@ -7,9 +7,11 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
 	"github.com/raftcheck/raftcheck/harness/observe/outside"
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/nemesis/agent/netem"
+	"github.com/raftcheck/raftcheck/simulation/internal/network"
 )
 
 func (m *machine) networkOps() map[string]op {
@@ -31,6 +33,10 @@ func (m *machine) networkOps() map[string]op {
 		wire.OpShaped: query(m.host.Shaped),
 		wire.OpReset: atOnce(func(args wire.ResetArgs) (wire.ResetResult, error) {
 			return wire.ResetResult{Broken: m.host.Reset(args.Peers)}, nil
+		}),
+		sandbox.OpRedirect: command(func(args sandbox.RedirectArgs) {
+			m.host.Redirect(network.Redirection{Peers: args.Peers, Port: args.Port,
+				ListenerPort: args.ListenerPort}, args.Reset)
 		}),
 		wire.OpMove:     command(func(args wire.MoveArgs) { m.move(args.To) }),
 		outside.OpClose: command(func(outside.Network) {}), // it is never open

@@ -64,9 +64,11 @@ func (m *machine) observe(args wire.ObserveArgs, reply replier) {
 func (m *machine) footprint() footprint.Footprint {
 	f := footprint.Footprint{Unseen: "simulated files have no times"}
 	for _, s := range m.host.Sockets() {
-		if s.State == network.Listening {
+		switch {
+		case s.IsGuest:
+		case s.State == network.Listening:
 			f.Listens = append(f.Listens, s.Local)
-		} else if !s.IsUDP && s.State == network.Connected {
+		case !s.IsUDP && s.State == network.Connected:
 			f.Remotes = append(f.Remotes, s.Remote)
 		}
 	}

@@ -4,6 +4,7 @@ package tracer
 
 import (
 	"encoding/binary"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -45,6 +46,8 @@ func (t *thread) setOption(s *socket) result {
 	s.options[o] = tracee.LoadAll[byte](&t.Thread, t.args[3], min(max(t.intArg(4), 0), maxOptionSize))
 	s.SharesPort = s.isSet(unix.SOL_SOCKET, unix.SO_REUSEPORT)
 	s.ReusesAddr = s.isSet(unix.SOL_SOCKET, unix.SO_REUSEADDR)
+	s.UserTimeout = time.Millisecond *
+		time.Duration(intAt(s.options[option{unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT}], 0))
 	return 0
 }
 
@@ -52,6 +55,10 @@ func (t *thread) getOption(s *socket) result {
 	o := option{t.intArg(1), t.intArg(2)}
 	if o.isOfPair() {
 		return passed
+	}
+	if to, ok := s.Dialed(); ok && o == (option{unix.SOL_IP, unix.SO_ORIGINAL_DST}) {
+		t.storeAddr(s, to, t.args[3], t.args[4])
+		return 0
 	}
 	value, isStored := s.options[o]
 	switch {

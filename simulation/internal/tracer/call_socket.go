@@ -129,6 +129,9 @@ func (t *thread) bind(s *socket) result {
 		// Nothing can reach it, so it gets a host of its own, where it takes no port from IPv4.
 		s.Socket = network.New(t.world, t.cfg.Subnet).AddHost(t.name, t.host.Addr()).NewSocket(s.IsUDP)
 	}
+	if t.machine == t.main.machine && s.Visit(a.Addr()) { // see sandbox.OpRedirect
+		a = netip.AddrPortFrom(netip.IPv4Unspecified(), a.Port()) // that machine may move
+	}
 	return resultOf(0, s.Bind(a))
 }
 
