@@ -3,12 +3,16 @@ package clusters
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
+
+// smallStore has one node, and switchable bugs.
+const smallStore = "e2e/lifecycle/testdata/store"
 
 // inNewDirectory returns raftcheck with an empty working directory and cache, as a colleague has.
 func inNewDirectory(t *testing.T) command {
@@ -39,12 +43,11 @@ func TestASimulatedSeedGivesTheSameBytes(t *testing.T) {
 func TestASimulatedFailureIsReplayedExactlyFromItsHistory(t *testing.T) {
 	t.Parallel()
 	c, colleague, programs := inNewDirectory(t), inNewDirectory(t), t.TempDir()
-	const store = "e2e/lifecycle/testdata/store"
 	for _, build := range []string{"stale-read", "fix"} {
-		must(t, compile(store, filepath.Join(programs, build), static(),
+		must(t, compile(smallStore, filepath.Join(programs, build), static(),
 			"-ldflags=-s -X main.build="+build))
 	}
-	addFile(t, filepath.Join(c.dir, "store.yaml"), readFile(t, checkout, store+".yaml"))
+	addFile(t, filepath.Join(c.dir, "store.yaml"), readFile(t, checkout, smallStore+".yaml"))
 	if code, _, _ := c.run(t, "test", "--runtime=sim", "--system=store.yaml", "--nodes=1", "--seed=1",
 		"--binary", filepath.Join(programs, "stale-read"), "--workload=register", "--faults=kill",
 		"--rate=50", "--load=keys=2", "--time-limit=3s"); code != exit.Invalid {
@@ -67,6 +70,30 @@ func TestASimulatedFailureIsReplayedExactlyFromItsHistory(t *testing.T) {
 			"--runs-dir", r.name, "--binary", filepath.Join(programs, r.build))
 		if code != r.code || !strings.Contains(stdout, r.want) {
 			t.Errorf("%s: exit code %d, want %d and %q", r.name, code, r.code, r.want)
+		}
+	}
+}
+
+func TestDoctorSaysWhetherAStoreCanBeSimulated(t *testing.T) {
+	t.Parallel()
+	c := inNewDirectory(t)
+	must(t, compile(smallStore, filepath.Join(c.dir, "good"), static(), "-ldflags=-s"))
+	addFile(t, filepath.Join(c.dir, "store.yaml"), readFile(t, checkout, smallStore+".yaml"))
+	for name, script := range map[string]string{"stops": "kill -STOP $$", "exits": "exit 1"} {
+		must(t, os.WriteFile(filepath.Join(c.dir, name), []byte("#!/bin/sh\n"+script+"\n"), 0o755))
+	}
+	for _, r := range []struct {
+		program, runtime, want string
+		code                   int
+	}{
+		{"good", "local", "store can be simulated", exit.Valid},
+		{"stops", "sim", "store cannot be simulated.*job control", exit.Unknown},
+		{"exits", "sim", "store cannot be simulated.*no operation succeeded", exit.Unknown},
+	} {
+		code, stdout, _ := c.run(t, "doctor", "--system=store.yaml", "--runtime", r.runtime,
+			"--binary", r.program)
+		if code != r.code || !regexp.MustCompile(r.want+".*\n$").MatchString(stdout) {
+			t.Errorf("%s: exit code %d, want %d and a last line with %q", r.program, code, r.code, r.want)
 		}
 	}
 }

@@ -42,7 +42,8 @@ func doctorCmd() *cobra.Command {
 			"decide. A page has all responses and tables. The exit code reflects the verdict of this\n" +
 			"short run. It is 1 if a request or a fault has broken the cluster, and 2 if the setup\n" +
 			"has a problem.\n\n" +
-			"With --runtime sim, only make one run twice, and say whether the store can be simulated.",
+			"If the store is a binary, also make one run twice on the runtime sim, and say whether\n" +
+			"the store can be simulated. With --runtime sim, do only that.",
 		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml --write",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			createsNodes := catalog.RightsOf(testOpts.cfg.System).CreatesNodes
@@ -81,16 +82,11 @@ func trySystem(cmd *cobra.Command, opts *testOptions, flags *pflag.FlagSet) erro
 	if err != nil {
 		return err
 	}
-	searchCfg := explore.Defaults(opts.cfg)
+	searchCfg, usualFaults := explore.Defaults(opts.cfg), opts.cfg.Faults
 	opts.cfg.Nodes = 3 // unless a Compose file sets the number
 	flagValues := map[string]string{
 		"faults": "none", "time-limit": doctor.FaultFreeTime.String(), // doctor adds its own plan
 		"runs-dir": filepath.Join(opts.cfg.Store, "doctor"), // so that its run is not the latest
-	}
-	isSimulated := !rights.On(opts.cfg.Runtime).RealTime
-	if isSimulated {
-		delete(flagValues, "faults")
-		flagValues["time-limit"] = doctor.SimulationTime.String()
 	}
 	if attachedCluster := attachspec.Of(system); attachedCluster != nil {
 		if err := doctor.CheckCommands(cmd.Context(), attachedCluster); err != nil {
@@ -109,10 +105,22 @@ func trySystem(cmd *cobra.Command, opts *testOptions, flags *pflag.FlagSet) erro
 	if err != nil {
 		return err
 	}
-	if isSimulated {
-		return doctor.CheckSimulation(cmd.Context(), cmd.OutOrStdout(), q)
+	simulate := func() error {
+		cfg := opts.cfg
+		cfg.Faults, cfg.Store = usualFaults, filepath.Join(cfg.Store, rights.Simulated)
+		return doctor.CheckSimulation(cmd.Context(), cmd.OutOrStdout(), envOf(cmd), cfg)
 	}
-	return probeSystem(cmd, q, opts.cfg, searchCfg, summaryOf(c, system))
+	if !q.Rights().RealTime {
+		return simulate()
+	}
+	err = probeSystem(cmd, q, opts.cfg, searchCfg, summaryOf(c, system))
+	if err == nil && (q.Config.Binary != "" || q.Rights().HostPrograms) {
+		// The setup is right even if the store cannot be simulated.
+		if err := simulate(); cmd.Context().Err() != nil {
+			return err
+		}
+	}
+	return err
 }
 
 // probeSystem makes the short run of [trySystem], and prints the results. userCfg holds the user's
