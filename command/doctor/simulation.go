@@ -2,12 +2,10 @@ package doctor
 
 import (
 	"context"
-	"errors"
 	"io"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
@@ -28,7 +26,12 @@ func CheckSimulation(ctx context.Context, w io.Writer, env run.Env, cfg config.C
 	}
 	q := env.RequestFor(spec)
 	q.Watch = nil
-	why := repeat(ctx, q)
+	first := run.Do(ctx, q)
+	saved, why := first.History()
+	if why == nil {
+		q.Repeats = run.SimulationOf(saved)
+		why = run.Do(ctx, q).Repeats(saved)
+	}
 	if ctx.Err() != nil {
 		return exit.With(exit.Interrupted, nil)
 	}
@@ -37,23 +40,7 @@ func CheckSimulation(ctx context.Context, w io.Writer, env run.Env, cfg config.C
 			phrase.FirstLine(why.Error()))
 		return exit.With(exit.Unknown, nil)
 	}
-	writeLine(w, "%s can be simulated with --runtime sim: two runs with the seed %d were identical",
-		spec.System.Name(), spec.Config.Seed)
+	writeLine(w, "%s can be simulated with --runtime sim: two runs were identical, and %s: "+
+		"raftcheck show %s", spec.System.Name(), first.Outcome(), shell.Quote(first.Dir))
 	return nil
-}
-
-// repeat makes a run twice. It returns nil if the store has served, and both runs were identical.
-func repeat(ctx context.Context, q run.Request) error {
-	first := run.Do(ctx, q)
-	saved, err := first.History()
-	if err != nil {
-		return err
-	}
-	for op := range saved.Ops.All() {
-		if op.Process.IsClient() && op.Type == history.Ok {
-			q.Repeats = run.SimulationOf(saved)
-			return run.Do(ctx, q).Repeats(saved)
-		}
-	}
-	return errors.New("no operation succeeded; see raftcheck show " + shell.Quote(first.Dir))
 }

@@ -86,9 +86,9 @@ func TestDoctorSaysWhetherAStoreCanBeSimulated(t *testing.T) {
 		program, runtime, want string
 		code                   int
 	}{
-		{"good", "local", "store can be simulated", exit.Valid},
+		{"good", "local", "store can be simulated.*identical, and valid", exit.Valid},
 		{"stops", "sim", "store cannot be simulated.*job control", exit.Unknown},
-		{"exits", "sim", "store cannot be simulated.*no operation succeeded", exit.Unknown},
+		{"exits", "sim", "store cannot be simulated.*did not start", exit.Unknown},
 	} {
 		code, stdout, _ := c.run(t, "doctor", "--system=store.yaml", "--runtime", r.runtime,
 			"--binary", r.program)

@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
+	"github.com/raftcheck/raftcheck/harness/sut/capability"
 	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/report/render"
@@ -84,6 +85,9 @@ func trySystem(cmd *cobra.Command, opts *testOptions, flags *pflag.FlagSet) erro
 	}
 	searchCfg, usualFaults := explore.Defaults(opts.cfg), opts.cfg.Faults
 	opts.cfg.Nodes = 3 // unless a Compose file sets the number
+	if most := capability.Of(system).MaxNodes; most > 0 {
+		opts.cfg.Nodes = min(opts.cfg.Nodes, most)
+	}
 	flagValues := map[string]string{
 		"faults": "none", "time-limit": doctor.FaultFreeTime.String(), // doctor adds its own plan
 		"runs-dir": filepath.Join(opts.cfg.Store, "doctor"), // so that its run is not the latest
@@ -114,7 +118,8 @@ func trySystem(cmd *cobra.Command, opts *testOptions, flags *pflag.FlagSet) erro
 		return simulate()
 	}
 	err = probeSystem(cmd, q, opts.cfg, searchCfg, summaryOf(c, system))
-	if err == nil && (q.Config.Binary != "" || q.Rights().HostPrograms) {
+	isBinary := q.Config.Binary != "" || q.Rights().HostPrograms
+	if code, _ := exit.CodeOf(err); code == exit.Valid && isBinary {
 		// The setup is right even if the store cannot be simulated.
 		if err := simulate(); cmd.Context().Err() != nil {
 			return err
