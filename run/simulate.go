@@ -3,14 +3,19 @@ package run
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/signal"
 	"path"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -38,8 +43,27 @@ const interruptSignal, budgetSignal = syscall.SIGINT, syscall.SIGALRM
 // maxSpin is [simulation.Config.MaxSpin].
 const maxSpin = 20 * time.Second
 
-// simulatedStart returns the time of day at which each simulation begins.
-func simulatedStart() time.Time { return time.Date(2030, time.January, 1, 0, 0, 0, 0, time.UTC) }
+// simulatedStart returns the time of day at which a simulation begins. It must follow from the
+// settings alone, and their certificates must be valid then.
+func simulatedStart(cfg config.Config) time.Time {
+	texts := slices.AppendSeq([]string{cfg.SystemSpec}, maps.Values(cfg.SystemFiles))
+	for _, secret := range cfg.Secrets {
+		texts = append(texts, string(secret))
+	}
+	var newest time.Time
+	for _, text := range texts {
+		text = regexp.MustCompile(`(?m)^ +`).ReplaceAllString(text, "") // YAML indents them
+		for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
+			if c, err := x509.ParseCertificate(block.Bytes); err == nil && c.NotBefore.After(newest) {
+				newest = c.NotBefore
+			}
+		}
+	}
+	if newest.IsZero() {
+		return time.Date(2030, time.January, 1, 0, 0, 0, 0, time.UTC)
+	}
+	return newest.Add(time.Hour) // others that were made with it are valid too
+}
 
 // recorderInput is the standard input of the recorder.
 type recorderInput struct {
@@ -60,7 +84,8 @@ func (o Order) timeless() Order {
 	nodes := *o.Nodes
 	nodes.Recorder.Kept, nodes.Capabilities = "", nil
 	o.Nodes, o.Known, o.EndsEarlyFor, o.Elapsed = &nodes, nil, nil, 0
-	o.Dir = path.Join(sandbox.Dir, store.NewID(simulatedStart(), o.Config.Workload, o.Config.Seed))
+	id := store.NewID(simulatedStart(o.Config), o.Config.Workload, o.Config.Seed)
+	o.Dir = path.Join(sandbox.Dir, id)
 	o.Config.Store = config.Default().Store
 	return o
 }
@@ -138,7 +163,7 @@ func (o Order) simulationConfig(saved *Simulation) (cfg simulation.Config, err e
 		input.Secrets[name] = string(value)
 	}
 	cfg = simulation.Config{Seed: inside.Plan.Config.Seed, Branches: inside.Branches,
-		Interrupt: saved.Interrupt, Start: simulatedStart(), Subnet: sandbox.Subnet(),
+		Interrupt: saved.Interrupt, Start: simulatedStart(o.Config), Subnet: sandbox.Subnet(),
 		MaxSpin: maxSpin, Addr: simulated.ClientAddr(), Programs: inside.Nodes.Pair(o.Nodes),
 		Main: simulation.Main{Program: o.Nodes.Recorder.Kept,
 			Argv:      []string{"raftcheck", RecorderCommand},

@@ -2,7 +2,11 @@ package run
 
 import (
 	"bytes"
+	"crypto/ed25519"
+	"crypto/x509"
+	"encoding/pem"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,5 +49,23 @@ func TestEachSimulatedTrialHasItsOwnSchedule(t *testing.T) {
 	b.Follow(failure.Target{})
 	if len(a.Branches) != 1 || a.Branches[0].At != 0 || a.Branches[0] == b.Branches[0] {
 		t.Errorf("got the branches %v and %v", a.Branches, b.Branches)
+	}
+}
+
+func TestASimulationBeginsWhileItsCertificatesAreValid(t *testing.T) {
+	_, key, _ := ed25519.GenerateKey(nil)
+	validFrom := func(from time.Time) string {
+		c := &x509.Certificate{NotBefore: from, NotAfter: from.AddDate(0, 0, 1)}
+		der, err := x509.CreateCertificate(nil, c, c, key.Public(), key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+	}
+	made := time.Date(2026, time.March, 4, 5, 6, 7, 0, time.UTC)
+	cfg := config.Config{SystemFiles: map[string]string{"ca.pem": validFrom(made.AddDate(-2, 0, 0))},
+		SystemSpec: strings.ReplaceAll("/cert.pem: |\n"+validFrom(made), "\n", "\n   ")}
+	if got := simulatedStart(cfg); got.Before(made) || got.After(made.AddDate(0, 0, 1)) {
+		t.Errorf("got %v, want the day after %v", got, made)
 	}
 }

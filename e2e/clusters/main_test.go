@@ -79,7 +79,7 @@ type command struct {
 }
 
 // run runs the program and returns its exit code and output.
-func (c command) run(t *testing.T, args ...string) (code int, stdout, stderr string) {
+func (c command) run(t testing.TB, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), c.path, args...)
@@ -120,7 +120,7 @@ func (c command) requireValid(t *testing.T, args ...string) (stdout, stderr stri
 }
 
 // needLocalRuntime skips the test unless it can use all features of the runtime local.
-func needLocalRuntime(t *testing.T) {
+func needLocalRuntime(t testing.TB) {
 	t.Helper()
 	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
 		t.Skip("needs Linux and root, for the runtime local")
@@ -133,14 +133,14 @@ func addFile(t *testing.T, path, text string) {
 	must(t, os.WriteFile(path, []byte(text), 0o755))
 }
 
-func readFile(t *testing.T, path ...string) string {
+func readFile(t testing.TB, path ...string) string {
 	t.Helper()
 	content, err := os.ReadFile(filepath.Join(path...))
 	must(t, err)
 	return string(content)
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

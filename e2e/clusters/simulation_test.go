@@ -1,13 +1,16 @@
 package clusters
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
@@ -15,7 +18,7 @@ import (
 const smallStore = "e2e/lifecycle/testdata/store"
 
 // inNewDirectory returns raftcheck with an empty working directory and cache, as a colleague has.
-func inNewDirectory(t *testing.T) command {
+func inNewDirectory(t testing.TB) command {
 	t.Helper()
 	if needLocalRuntime(t); runtime.GOARCH != "amd64" {
 		t.Skip("the runtime sim needs amd64")
@@ -96,4 +99,40 @@ func TestDoctorSaysWhetherAStoreCanBeSimulated(t *testing.T) {
 			t.Errorf("%s: exit code %d, want %d and a last line with %q", r.program, code, r.code, r.want)
 		}
 	}
+}
+
+// BenchmarkRuntimes makes the same run on both runtimes, and reports the CPU time of all processes.
+func BenchmarkRuntimes(b *testing.B) {
+	for _, rate := range []string{"20", "500"} {
+		b.Run("rate="+rate, func(b *testing.B) {
+			c, cpu := inNewDirectory(b), map[string]time.Duration{}
+			for b.Loop() {
+				for _, name := range []string{"local", "sim"} {
+					if code, _, _ := c.run(b, "test", "--runtime", name, "--image", raftnode, "--nodes=3",
+						"--seed=7", "--workload=register", "--faults=kill,pause,partition-leader", "--rate",
+						rate, "--time-limit=20s"); code != exit.Valid {
+						b.Fatalf("exit code %d, want %d", code, exit.Valid)
+					}
+					cpu[name] += cpuOf(b, filepath.Join(c.dir, "store/latest"))
+				}
+			}
+			for name, total := range cpu {
+				b.ReportMetric(total.Seconds()/float64(b.N), name+"-cpu-s/op")
+			}
+			b.ReportMetric(cpu["sim"].Seconds()/cpu["local"].Seconds(), "sim/local")
+		})
+	}
+}
+
+// cpuOf returns the CPU time that a run has used.
+func cpuOf(t testing.TB, dir string) (total time.Duration) {
+	t.Helper()
+	var times struct{ Phases []timing.Phase }
+	must(t, json.Unmarshal([]byte(readFile(t, dir, "timing.json")), &times))
+	for _, phase := range times.Phases {
+		for _, used := range phase.CPU {
+			total += used
+		}
+	}
+	return total
 }

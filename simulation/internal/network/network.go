@@ -73,6 +73,9 @@ func (n *Network) AddHost(name string, addr netip.Addr) *Host {
 	return h
 }
 
+// IsTaken reports whether a host has an address.
+func (n *Network) IsTaken(a netip.Addr) bool { return n.hosts[a] != nil }
+
 // Addr returns the address of the host.
 func (h *Host) Addr() netip.Addr { return h.addr }
 

@@ -81,6 +81,9 @@ func (tr *tracer) serveAgents(listener int) {
 }
 
 func (a *agent) create(args sandbox.CreateArgs) (_ any, err error) {
+	if a.tracer.network.IsTaken(args.Addr) {
+		return nil, wire.Errorf(wire.Refused, "another machine has the address %v", args.Addr)
+	}
 	args.Program, args.Next = a.tracer.cfg.Programs[args.Program], a.tracer.cfg.Programs[args.Next]
 	args.Shared, args.Writable = nil, nil
 	if a.machine, err = a.tracer.newMachine(args, ""); err != nil {
