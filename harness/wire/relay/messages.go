@@ -21,7 +21,9 @@ type messageRelay struct {
 	mu     sync.Mutex // guards everything below
 	rng    *rand.Rand
 	faults map[netip.Addr]wire.MessageFaults
-	counts map[netip.Addr]*wire.MessageCount
+	// changes counts the calls of setFaults.
+	changes uint64
+	counts  map[netip.Addr]*wire.MessageCount
 	// lastSent and lastArrived are the highest sequence numbers that were sent and delivered in each
 	// flow. They are kept per peer, because calls can overtake each other across connections.
 	lastSent, lastArrived map[flow]uint64
@@ -66,7 +68,9 @@ func (r *messageRelay) recordArrival(peer netip.Addr, d direction, n uint64) (ov
 func (r *messageRelay) setFaults(to map[netip.Addr]wire.MessageFaults, seed uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.faults, r.rng = to, rand.New(rand.NewPCG(seed, 0))
+	// A fault that has hit no message is tried again with its seed, and must then choose anew.
+	r.faults, r.rng = to, rand.New(rand.NewPCG(seed, r.changes))
+	r.changes++
 }
 
 // count applies change to the counts of an address.

@@ -147,3 +147,17 @@ func TestBadFramingsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestAFaultThatIsTriedAgainHitsOtherMessages(t *testing.T) {
+	r, to := &messageRelay{}, peerAddress().Addr()
+	try := func() (copies []int) {
+		r.setFaults(map[netip.Addr]wire.MessageFaults{to: {Loss: 0.5}}, 7)
+		for range 30 {
+			copies = append(copies, len(r.chooseDelays(to)))
+		}
+		return copies
+	}
+	if first := try(); slices.Equal(first, try()) {
+		t.Errorf("both tries delivered %v", first)
+	}
+}
