@@ -148,7 +148,7 @@ guide: build ## rewrite the guide's outputs and pictures (90 min; needs Chromium
 
 .PHONY: lifecycle
 lifecycle: ## each kind of failure from found to fixed; needs root and Docker; KINDS='outage|alarm'
-	RAFTCHECK_LONG=1 $(GO) test -count=1 -v -timeout 2h -run 'TestLifeOfAFailure/($(KINDS))' \
+	RAFTCHECK_LONG=1 $(GO) test -count=1 -v -timeout 4h -run 'TestLifeOfAFailure/($(KINDS))' \
 		./e2e/lifecycle -lifecycle.rows 0
 
 .PHONY: five

@@ -12,7 +12,7 @@ permissions:
 jobs:
   run:
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ startsWith(inputs.stage, 'nightly') && 150 || 45 }}
+    timeout-minutes: ${{ startsWith(inputs.stage, 'nightly') && 270 || 45 }}
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6

@@ -196,9 +196,14 @@ func TestLifeOfAFailure(t *testing.T) {
 		t.Parallel()
 		liveOnRunningCluster(t, programs)
 	})
+	var threeNodes sync.Mutex // on two CPUs, two such rows would leave each other no time for runs
 	for _, k := range sample() {
 		t.Run(k.build(), func(t *testing.T) {
 			t.Parallel()
+			if k.store() == "groups" {
+				threeNodes.Lock()
+				defer threeNodes.Unlock()
+			}
 			s := &story{project: newProject(t, programs, k), examples: examples}
 			if k.withEarlierBug {
 				s.runSideBySide(t, twoBugStages)
