@@ -101,8 +101,8 @@ const (
 	errNoTrace SkipReason = "the nodes print no trace"
 )
 
-// Read reads the traces of the nodes from dir, the directory of the run with the history h. If there
-// are none, the error is a [SkipReason].
+// Read reads the traces of the nodes from dir, the directory of the run with the history h. If
+// there are none, the error is a [SkipReason].
 func Read(dir fs.FS, nodes []string, h *history.History) (*Set, error) {
 	if dir == nil {
 		return nil, errNoLogs
