@@ -3,6 +3,7 @@ package run
 import (
 	"bytes"
 	"crypto/ed25519"
+	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
 	"path/filepath"
@@ -56,7 +57,7 @@ func TestASimulationBeginsWhileItsCertificatesAreValid(t *testing.T) {
 	_, key, _ := ed25519.GenerateKey(nil)
 	validFrom := func(from time.Time) string {
 		c := &x509.Certificate{NotBefore: from, NotAfter: from.AddDate(0, 0, 1)}
-		der, err := x509.CreateCertificate(nil, c, c, key.Public(), key)
+		der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
 		if err != nil {
 			t.Fatal(err)
 		}

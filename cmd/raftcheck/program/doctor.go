@@ -110,6 +110,7 @@ func trySystem(cmd *cobra.Command, opts *testOptions, flags *pflag.FlagSet) erro
 		return err
 	}
 	simulate := func() error {
+		fmt.Fprintln(cmd.ErrOrStderr(), "making one run twice in a simulation")
 		cfg := opts.cfg
 		cfg.Faults, cfg.Store = usualFaults, filepath.Join(cfg.Store, rights.Simulated)
 		return doctor.CheckSimulation(cmd.Context(), cmd.OutOrStdout(), envOf(cmd), cfg)
