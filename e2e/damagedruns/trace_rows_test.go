@@ -38,7 +38,8 @@ func traceSkipRows() (all []reasonRow) {
 	}
 	const ofClients = wrongData | staleData | standbyData | lowerVersion | outage | degraded
 	add(0, func(*draft) {}, "the nodes print no trace")
-	add(onlyInLogs, func(d *draft) { d.editFiles = func(dir fstest.MapFS) { clear(dir) } },
+	// A history alone also lacks the file of the resource usage.
+	add(onlyInLogs|misconduct, func(d *draft) { d.editFiles = func(dir fstest.MapFS) { clear(dir) } },
 		"there are no node logs")
 	add(0, func(d *draft) { d.trace(d.bystander) },
 		"the nodes do not print the entries that they apply", "this rule needs the trace event",
