@@ -24,6 +24,15 @@ type reasonRow struct {
 	isRepeat bool
 }
 
+type rowList []reasonRow
+
+// add adds a row for each of the reasons that one edit brings about.
+func (l *rowList) add(explains kind, edit func(*draft), reasons ...string) {
+	for i, reason := range reasons {
+		*l = append(*l, reasonRow{reason: reason, explains: explains, add: edit, isRepeat: i > 0})
+	}
+}
+
 // TestEachReasonIsGivenAndHidesNoDamage puts each row beside each damage of nodes, and a share
 // of the damages of its workload.
 func TestEachReasonIsGivenAndHidesNoDamage(t *testing.T) {

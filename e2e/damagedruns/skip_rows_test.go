@@ -15,12 +15,9 @@ import (
 )
 
 // skipRows has the runs in which a checker gives no verdict.
-func skipRows() (all []reasonRow) {
-	add := func(explains kind, edit func(*draft), reasons ...string) {
-		for i, reason := range reasons {
-			all = append(all, reasonRow{reason: reason, explains: explains, add: edit, isRepeat: i > 0})
-		}
-	}
+func skipRows() []reasonRow {
+	var all rowList
+	add := all.add
 	setting := func(name string, reasons ...string) {
 		e := settings()[slices.IndexFunc(settings(), func(e exemption) bool { return e.name == name })]
 		add(e.explains, e.add, reasons...)

@@ -17,12 +17,9 @@ func (d *draft) trace(node string, events ...string) {
 }
 
 // traceSkipRows has the runs whose traces show too little for a rule.
-func traceSkipRows() (all []reasonRow) {
-	add := func(explains kind, edit func(*draft), reasons ...string) {
-		for i, reason := range reasons {
-			all = append(all, reasonRow{reason: reason, explains: explains, add: edit, isRepeat: i > 0})
-		}
-	}
+func traceSkipRows() []reasonRow {
+	var all rowList
+	add := all.add
 	applies := func(index int) string {
 		return fmt.Sprintf(`"apply","term":1,"index":%d,"digest":"0","op":"none"`, index)
 	}
