@@ -69,7 +69,12 @@ func (t *thread) epollWait(mask uint64) result {
 		return result(n)
 	}
 	if !t.hasBlocked {
-		t.setTimeout(t.milliseconds(3))
+		timeout := t.milliseconds(3)
+		// Go rounds its timeout down, and then waits another millisecond. One wait does for both.
+		if t.isGo && t.intArg(3) > 1 {
+			timeout += time.Millisecond
+		}
+		t.setTimeout(timeout)
 	}
 	t.wakeOn(epoll, unix.EPOLLIN)
 	return t.waitWithMask(mask, 0)

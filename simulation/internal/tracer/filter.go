@@ -100,6 +100,15 @@ func (f filter) allowWithin(number, arg, low, high uint32) filter {
 		decide(unix.SECCOMP_RET_ALLOW).decide(unix.SECCOMP_RET_TRACE)
 }
 
+// ignoreOptions lets setsockopt succeed without effect for the options of a level from low to high.
+// For any other call it leaves the call's number loaded.
+func (f filter) ignoreOptions(level, low, high uint32) filter {
+	return f.branch(unix.BPF_JEQ, unix.SYS_SETSOCKOPT, 0, 7).
+		load(argsOffset+8).branch(unix.BPF_JEQ, level, 0, 4).
+		load(argsOffset+16).branch(unix.BPF_JGE, low, 0, 2).branch(unix.BPF_JGT, high, 1, 0).
+		decide(unix.SECCOMP_RET_ERRNO).load(numberOffset)
+}
+
 // baseFilter traps every call that it does not name, so no unknown call goes unnoticed.
 func baseFilter() filter {
 	f := filter{}.load(archOffset).branch(unix.BPF_JEQ, unix.AUDIT_ARCH_X86_64, 1, 0).
@@ -109,6 +118,9 @@ func baseFilter() filter {
 	}
 	f = f.allowWithin(unix.SYS_EPOLL_WAIT, 3, 0, 0).allowWithin(unix.SYS_EPOLL_PWAIT, 3, 0, 0).
 		allowWithin(unix.SYS_FCNTL, 1, unix.F_GETFD, unix.F_GETFL)
+	// Go sets these for each connection, and the network has no keepalive.
+	f = f.ignoreOptions(unix.IPPROTO_TCP, unix.TCP_KEEPIDLE, unix.TCP_KEEPCNT).
+		ignoreOptions(unix.SOL_SOCKET, unix.SO_KEEPALIVE, unix.SO_KEEPALIVE)
 	return f.decideFor(harmlessCalls(), unix.SECCOMP_RET_ALLOW).
 		decideFor(absentCalls(), unix.SECCOMP_RET_ERRNO|uint32(unix.ENOSYS)).
 		decideFor(copyingCalls(), unix.SECCOMP_RET_ERRNO|uint32(unix.EINVAL)).
