@@ -32,9 +32,6 @@ func (t *thread) timeCall() (result, bool) {
 
 // readClock serves the readings that the vDSO does not.
 func (t *thread) readClock() result {
-	if t.shared.Readings < 0 { // the thread may be spinning, and need to be preempted
-		t.hold(longestHandover)
-	}
 	wall := t.wall.Read()
 	switch t.number {
 	case unix.SYS_CLOCK_GETTIME:

@@ -11,9 +11,10 @@ import (
 const (
 	// trapCost is the virtual time that a system call takes. Computing takes none.
 	trapCost = 2 * time.Microsecond
-	// A thread that has made sliceCalls calls in a row then pauses for slicePause. So a thread that
-	// polls in a loop lets time pass.
-	sliceCalls, slicePause = 200, 500 * time.Microsecond
+	// A thread that has made sliceCalls calls in a row, or used up its readings of the clock, pauses.
+	// So a thread that polls in a loop lets time pass. The pause is at least slicePause, and one part
+	// in pauseOneIn of the time since the thread last blocked, so that a long loop is cheap.
+	sliceCalls, slicePause, pauseOneIn = 200, time.Millisecond, 50
 	// longestStall bounds a stall. Most are far shorter.
 	longestStall = 20 * time.Millisecond
 )
@@ -72,10 +73,6 @@ func (t *thread) run() {
 			if t.isBlocked || t.hasEnded {
 				return
 			}
-			if mayGiveWay && calls > sliceCalls {
-				t.stall(slicePause)
-				return
-			}
 			if mayGiveWay && len(t.runnable) > 0 && t.rng.Float64() < t.switchChance {
 				t.runnable = append(t.runnable, t)
 				return
@@ -83,6 +80,11 @@ func (t *thread) run() {
 		}
 		t.runToTrap()
 		if t.poller.dispatch(); t.hasEnded {
+			return
+		}
+		if calls >= sliceCalls || t.shared.Readings < 0 {
+			t.stall(min(max((t.world.Now()-t.busySince)/pauseOneIn, slicePause), longestStall))
+			t.hold(longestHandover) // it may need to be preempted
 			return
 		}
 		if t.stallChance > 0 && t.rng.Float64() < t.stallChance {
@@ -109,7 +111,7 @@ func (t *thread) makeRunnable() {
 // wake makes a blocked thread try its call again. It may block anew.
 func (t *thread) wake() {
 	if t.isBlocked {
-		t.isBlocked = false
+		t.isBlocked, t.busySince = false, t.world.Now()
 		t.makeRunnable()
 	}
 }

@@ -30,6 +30,8 @@ type thread struct {
 	call
 	// isInCall says that it has stopped before a system call, and isBlocked that it waits there.
 	isInCall, isBlocked, hasEnded bool
+	// busySince is when it was created or last woken.
+	busySince time.Duration
 	// mayHaveSignal is false only if no signal is pending for it.
 	mayHaveSignal bool
 	// clearTID is the futex that is woken when it ends.
@@ -39,7 +41,7 @@ type thread struct {
 }
 
 func (p *process) addThread(id int) *thread {
-	t := &thread{process: p, Thread: tracee.Thread{ID: id}}
+	t := &thread{process: p, Thread: tracee.Thread{ID: id}, busySince: p.world.Now()}
 	p.members, p.threads[id] = append(p.members, t), t
 	return t
 }
