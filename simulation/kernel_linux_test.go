@@ -1,9 +1,11 @@
 package simulation_test
 
 import (
+	"encoding/binary"
 	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +22,10 @@ import (
 func TestRandomProgramsSeeWhatTheKernelShows(t *testing.T) {
 	const steps, prefix = 80, "step "
 	programs := uint64(testenv.SampleSize(10, 40))
+	runtime.LockOSThread() // the thread ends with the test, and with it the signals that are left
+	if err := unix.PthreadSigmask(unix.SIG_BLOCK, signalMask(), nil); err != nil {
+		t.Fatal(err)
+	}
 	if simtest.IsInside() {
 		for seed := range programs {
 			p := &program{rng: rand.New(rand.NewPCG(seed, 0))}
@@ -66,7 +72,8 @@ type program struct {
 type file struct {
 	fd   int
 	name string
-	kind string // "listener", "closed" for a port without a listener, "tcp", "udp" or "timer"
+	// kind is "listener", "closed" for a port without a listener, "tcp", "udp", "timer" or "signals".
+	kind string
 	addr unix.Sockaddr
 }
 
@@ -129,6 +136,7 @@ func (p *program) step() string {
 			{"close", []string{"listener", "tcp", "udp"}, func(f *file) any { p.close(f); return nil }},
 			{"abort", tcp, p.abort}, {"send", udp, p.send}, {"receive", udp, p.read},
 			{"timer", nil, p.addTimer}, {"read timer", timer, p.read},
+			{"raise", nil, p.raise}, {"read signals", []string{"signals"}, p.readSignals},
 		}
 		s := steps[p.rng.IntN(len(steps))]
 		if f := p.pick(s.kinds...); s.kinds == nil {
@@ -216,6 +224,36 @@ func (p *program) addTimer(*file) any {
 	f := p.add("timer", must(unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK)))
 	d := []time.Duration{1, time.Hour}[p.rng.IntN(2)]
 	return unix.TimerfdSettime(f.fd, 0, &unix.ItimerSpec{Value: unix.NsecToTimespec(int64(d))}, nil)
+}
+
+// signalMask has the signals of [program.raise]. Only the second is queued if it is pending.
+func signalMask() *unix.Sigset_t {
+	return &unix.Sigset_t{Val: [16]uint64{1<<(unix.SIGUSR2-1) | 1<<(realTimeSignal-1)}}
+}
+
+const realTimeSignal unix.Signal = 40
+
+// raise sends the thread a signal that it blocks. The first call also creates a signalfd.
+func (p *program) raise(*file) any {
+	s := []unix.Signal{unix.SIGUSR2, realTimeSignal}[p.rng.IntN(2)]
+	err := unix.Tgkill(unix.Getpid(), unix.Gettid(), s)
+	if p.pick("signals") == nil {
+		p.add("signals", must(unix.Signalfd(-1, signalMask(), unix.SFD_NONBLOCK)))
+	}
+	return err
+}
+
+func (p *program) readSignals(f *file) any {
+	const size = 128
+	b := make([]byte, p.rng.IntN(4*size))
+	n, err := unix.Read(f.fd, b)
+	text := fmt.Sprint(n, err)
+	for record := range slices.Chunk(b[:max(n, 0)], size) {
+		var info unix.SignalfdSiginfo
+		must(binary.Decode(record, binary.NativeEndian, &info))
+		text += fmt.Sprint(" ", info.Signo, info.Code, int(info.Pid) == unix.Getpid())
+	}
+	return text
 }
 
 // state returns which files poll and select call readable, and what the connections hold.

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -57,7 +58,8 @@ func printChance() {
 			conn.Close()
 		}
 		clients.Wait()
-		script := "head -c 8 /dev/urandom | od -x; date +%N; echo $$; ls -i /dev/shm /etc/hosts"
+		script := "head -c 8 /dev/urandom | od -x; date +%N; echo $$; ls -i /dev/shm /etc/hosts;" +
+			"cat /proc/[0-9]*/stat /proc/self/statm /proc/stat /proc/meminfo"
 		fmt.Printf(" %s %d %q\n", rand.Text(), time.Now().UnixNano(),
 			must(exec.Command("sh", "-c", script).Output()))
 		time.Sleep(time.Minute)
@@ -89,7 +91,8 @@ func TestASeedRepeatsAndABranchParts(t *testing.T) {
 
 func TestWhatCannotBeSimulatedEndsTheSimulation(t *testing.T) {
 	cases := map[string]func(){
-		"system call 289": func() { _, _ = unix.Signalfd(-1, &unix.Sigset_t{}, 0) },
+		"system call 308": func() { _ = unix.Setns(0, 0) },
+		"unshare":         func() { _ = unix.Unshare(unix.CLONE_NEWNET) },
 		"job control":     func() { _ = unix.Kill(unix.Getpid(), unix.SIGSTOP) },
 		"hardly a system call": func() {
 			for i := 0; os.Args[0] != ""; i++ {
@@ -119,6 +122,26 @@ func TestWhatCannotBeSimulatedEndsTheSimulation(t *testing.T) {
 	}
 }
 
+// The kernel makes the call with which this program polls, and the tracer only lets it pass.
+func TestAThreadThatPollsLetsOthersRunAndTimePass(t *testing.T) {
+	if simtest.IsInside() {
+		ends := must(unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM, 0))
+		writer := exec.Command("sh", "-c", "sleep 2; echo")
+		if writer.Stdout = os.NewFile(uintptr(ends[1]), "socket"); writer.Start() != nil {
+			t.Fatal("the shell does not start")
+		}
+		for range 200_000 {
+			n, _, _ := unix.RawSyscall6(unix.SYS_RECVFROM, uintptr(ends[0]),
+				uintptr(unsafe.Pointer(new(byte))), 1, unix.MSG_DONTWAIT, 0, 0)
+			if n == 1 {
+				return
+			}
+		}
+		t.Fatal("nothing has arrived")
+	}
+	run(t, simtest.Config(t, 1))
+}
+
 func TestSignalsAndChildrenWorkAsInAShell(t *testing.T) {
 	const script = `
 		trap 'echo trapped' USR1
@@ -129,9 +152,11 @@ func TestSignalsAndChildrenWorkAsInAShell(t *testing.T) {
 		head -c 3000000 /dev/zero | cat | wc -c
 		yes | head -1
 		flock $TMPDIR/lock sh -c 'sleep 7; echo first' & sleep 1; flock $TMPDIR/lock echo second
+		unshare --user sh -c 'test -O $TMPDIR/lock && id -u'
+		sleep 9 & sleep 0.1; grep -q "(sleep) S $$ " /proc/$!/stat && kill $! && echo seen
 		touch /usr/x 2>/dev/null || echo read-only`
 	const want = "trapped\ninterrupted 138\nkilled 137\ntimeout 124\n" +
-		"3000000\ny\nfirst\nsecond\nread-only\n"
+		"3000000\ny\nfirst\nsecond\n65534\nseen\nread-only\n"
 	if simtest.IsInside() {
 		if got := string(must(exec.Command("sh", "-c", script).Output())); got != want {
 			t.Errorf("got\n%swant\n%s", got, want)

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/timing"
+	"github.com/raftcheck/raftcheck/internal/testkit/sqltest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 )
 
@@ -74,6 +76,24 @@ func TestASimulatedFailureIsReplayedExactlyFromItsHistory(t *testing.T) {
 		if code != r.code || !strings.Contains(stdout, r.want) {
 			t.Errorf("%s: exit code %d, want %d and %q", r.name, code, r.code, r.want)
 		}
+	}
+}
+
+// PostgreSQL has many processes, which share memory and wake each other through a signalfd.
+func TestPostgresRepeatsInASimulation(t *testing.T) {
+	testenv.SkipUnlessLong(t)
+	t.Parallel()
+	c := inNewDirectory(t)
+	addFile(t, filepath.Join(c.dir, "system.yaml"), onePostgres)
+	if code, _, _ := c.run(t, "test", "--runtime=sim", "--system=system.yaml", "--nodes=1", "--seed=1",
+		"--system-option=bin="+sqltest.NeedPostgres(t), "--system-option=isolation=read committed",
+		"--workload=append", "--consistency=serializable", "--concurrency=8", "--rate=400",
+		"--faults=none", "--time-limit=2s"); code != exit.Invalid {
+		t.Fatalf("exit code %d, want %d", code, exit.Invalid)
+	}
+	code, stdout, _ := c.run(t, "replay", "store/latest/history.jsonl", "--trust")
+	if code != exit.Invalid || !strings.Contains(stdout, "the repetition was identical") {
+		t.Errorf("exit code %d, want %d and an identical run", code, exit.Invalid)
 	}
 }
 

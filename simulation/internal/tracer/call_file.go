@@ -5,7 +5,6 @@ package tracer
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -21,11 +20,6 @@ const (
 	// lockInterval is how often a thread tries to get the lock of a file.
 	lockInterval = 5 * time.Millisecond
 )
-
-// steadyProcFiles matches the files of /proc that are the same in each simulation. The others seem
-// not to exist.
-var steadyProcFiles = regexp.MustCompile(
-	`^/proc/(\d+/(task/\d+/)?(maps|cmdline|comm|environ|fd|task)|sys/(vm|net/core)/.*|filesystems)$`)
 
 func (t *thread) fileCall() (result, bool) {
 	switch t.number {
@@ -127,16 +121,15 @@ func (t *thread) open() result {
 	}
 	var fs unix.Statfs_t
 	check(unix.Fstatfs(t.file(fd), &fs))
-	if fs.Type == unix.PROC_SUPER_MAGIC && !steadyProcFiles.MatchString(t.pathOf(fd)) {
-		t.mustInject(t.lastCallSite(), unix.SYS_CLOSE, uint64(fd))
-		return failure(unix.ENOENT)
+	if fs.Type == unix.PROC_SUPER_MAGIC {
+		return t.openedProcFile(fd)
 	}
 	t.adoptDescriptor(fd)
 	return made
 }
 
 // stat makes the call, and replaces what would differ between two simulations. All files are as old
-// as the simulation.
+// as the simulation, and belong to the caller.
 func (t *thread) stat(addr uint64) {
 	const blockSize, sectorSize = 4096, 512
 	if t.make() != 0 {
@@ -150,7 +143,7 @@ func (t *thread) stat(addr uint64) {
 	if st.Mode&unix.S_IFMT == unix.S_IFDIR {
 		st.Size = blockSize
 	}
-	st.Dev, st.Ino, st.Uid, st.Gid, st.Blksize = 1, t.inodes[id], 0, 0, blockSize
+	st.Dev, st.Ino, st.Uid, st.Gid, st.Blksize = 1, t.inodes[id], t.user, t.user, blockSize
 	st.Blocks = (st.Size + blockSize - 1) / blockSize * (blockSize / sectorSize)
 	start := unix.NsecToTimespec(t.cfg.Start.UnixNano())
 	st.Atim, st.Mtim, st.Ctim = start, start, start

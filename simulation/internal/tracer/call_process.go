@@ -18,6 +18,8 @@ func (t *thread) processCall() (result, bool) {
 		return t.clone(unix.CLONE_VFORK), true
 	case unix.SYS_EXECVE, unix.SYS_EXECVEAT:
 		return t.execute(), true
+	case unix.SYS_UNSHARE:
+		return t.unshare(), true
 	case unix.SYS_SET_TID_ADDRESS:
 		t.clearTID = t.args[0]
 		return passed, true
@@ -64,6 +66,18 @@ func (t *thread) clone(flags uint64) result {
 	if flags&unix.CLONE_VFORK != 0 {
 		p.vforker, t.isVforking = t, true
 		return blocked
+	}
+	return made
+}
+
+// unshare allows a new user namespace. A program that refuses to be root can run in one.
+func (t *thread) unshare() result {
+	const unmappedUser = 65534
+	if t.args[0] != unix.CLONE_NEWUSER {
+		return t.unsupported("unshare with the flags %#x", t.args[0])
+	}
+	if t.make() == 0 {
+		t.user = unmappedUser
 	}
 	return made
 }

@@ -31,6 +31,8 @@ func (t *thread) signalCall() (result, bool) {
 	case unix.SYS_KILL, unix.SYS_TKILL, unix.SYS_TGKILL, unix.SYS_RT_SIGQUEUEINFO,
 		unix.SYS_RT_TGSIGQUEUEINFO:
 		return t.sendSignal(), true
+	case unix.SYS_SIGNALFD, unix.SYS_SIGNALFD4:
+		return t.setSignalFile(), true
 	case unix.SYS_PAUSE:
 		return t.wait(0, passed), true
 	case unix.SYS_RT_SIGSUSPEND:
@@ -48,15 +50,24 @@ func (t *thread) signalCall() (result, bool) {
 }
 
 func (t *thread) sendSignal() result {
+	targets := t.processes // the ID may be that of a group, or of a thread
+	isNamed := func(p *process) bool { return p.insideID == t.intArg(0) }
+	if i := slices.IndexFunc(targets, isNamed); i >= 0 {
+		targets = targets[i : i+1]
+	}
 	t.isKilling = true
 	t.make()
-	for _, p := range t.processes {
+	for _, p := range targets {
 		if !p.hasEnded && p.members[0].IsKilled() {
 			p.reap()
 		}
 	}
 	t.isKilling = false
-	t.collectEnded()
+	if slices.ContainsFunc(targets, func(p *process) bool { return p.hasEnded }) {
+		t.collectEnded()
+	} else {
+		t.noticeSignals(targets...)
+	}
 	return made
 }
 
@@ -67,15 +78,19 @@ func (p *process) signal(s unix.Signal) {
 		return
 	}
 	check(unix.Kill(p.pid, s))
-	p.noticeSignals()
+	p.noticeSignals(p)
 }
 
-// noticeSignals makes all threads look for signals, and for children that have ended.
-func (m *machine) noticeSignals() {
-	for _, p := range m.processes {
+// noticeSignals makes the threads of some processes look for signals, and for children that have
+// ended.
+func (m *machine) noticeSignals(processes ...*process) {
+	for _, p := range processes {
 		for _, t := range p.members {
 			t.mayHaveSignal = true
 			t.wake()
+		}
+		for _, f := range p.signalFiles {
+			f.notice()
 		}
 		// The kernel offers a signal to the first thread before the others, and Python relies on that.
 		if first := p.members[0]; m.preferred == nil && slices.Contains(m.runnable, first) {

@@ -10,12 +10,12 @@ import (
 	"github.com/raftcheck/raftcheck/simulation/internal/tracee"
 )
 
-// memoryBytes is the memory that each machine claims to have.
-const memoryBytes = 4 << 30
+// The memory that each machine claims to have.
+const memoryBytes, freeBytes = 4 << 30, 2 << 30
 
 // systemCall serves the calls that ask about the machine.
 func (t *thread) systemCall() (result, bool) {
-	const tick, defaultPriority = 10 * time.Millisecond, 20
+	const defaultPriority = 20
 	switch t.number {
 	case unix.SYS_GETRANDOM:
 		b := randomBytes(t.random, t.buffer[:min(t.args[1], uint64(len(t.buffer)))])
@@ -24,11 +24,11 @@ func (t *thread) systemCall() (result, bool) {
 	case unix.SYS_GETRUSAGE:
 		tracee.Store(&t.Thread, t.args[1], unix.Rusage{Utime: unix.NsecToTimeval(int64(t.cpuTime))})
 	case unix.SYS_TIMES:
-		tracee.Store(&t.Thread, t.args[0], unix.Tms{Utime: int64(t.cpuTime / tick)})
-		return result(t.monotonic.Read() / tick), true
+		tracee.Store(&t.Thread, t.args[0], unix.Tms{Utime: int64(t.cpuTime / clockTick)})
+		return result(t.monotonic.Read() / clockTick), true
 	case unix.SYS_SYSINFO:
 		tracee.Store(&t.Thread, t.args[0], unix.Sysinfo_t{Uptime: int64(t.monotonic.Read() / time.Second),
-			Totalram: memoryBytes, Freeram: memoryBytes / 2, Procs: 1, Unit: 1})
+			Totalram: memoryBytes, Freeram: freeBytes, Procs: 1, Unit: 1})
 	case unix.SYS_GETCPU:
 		tracee.Store(&t.Thread, t.args[0], uint32(0))
 		tracee.Store(&t.Thread, t.args[1], uint32(0))

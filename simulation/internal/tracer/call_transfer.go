@@ -126,6 +126,8 @@ func (t *thread) transferCall() (result, bool) {
 	switch f := t.emulatedBy(&st).(type) {
 	case *timerFile:
 		return f.transfer(t, tr), true
+	case *signalFile:
+		return f.transfer(t, tr), true
 	case *socket:
 		if res, isDone := f.transfer(t, tr); isDone {
 			return res, true

@@ -27,12 +27,15 @@ type process struct {
 	pid, insideID int
 	pidfd         int
 	members       []*thread
+	started       time.Duration // on the monotonic clock
 	image
 	// job is what it descends from, and vforker the thread that waits until it executes a program.
 	job     *job
 	vforker *thread
 	alarm   intervalTimer
 	timers  []*intervalTimer
+	// signalFiles are those that it has created.
+	signalFiles []*signalFile
 
 	hasEnded bool
 	status   unix.WaitStatus
@@ -48,6 +51,8 @@ type image struct {
 	program string
 	isGo    bool
 	vdsoAt  uint64
+	// user is the ID of its user and group, as it sees them.
+	user uint32
 	// trapped has a bit for each descriptor whose reads and writes trap; see [thread.trapTransfers].
 	trapped uint64
 }
@@ -55,7 +60,7 @@ type image struct {
 func (m *machine) newProcess(id int) *process {
 	inside := strings.Fields(statusOf(id)["NSpid"])
 	return &process{machine: m, pid: id, insideID: must(strconv.Atoi(inside[len(inside)-1])),
-		pidfd: must(unix.PidfdOpen(id, 0))}
+		pidfd: must(unix.PidfdOpen(id, 0)), started: m.monotonic.Read()}
 }
 
 // statusOf returns the fields of /proc/ID/status, from the tracer's own namespaces.
@@ -209,7 +214,7 @@ func (m *machine) collectEnded() {
 		p.releaseVforker()
 		m.reportEnd(p)
 	}
-	m.noticeSignals()
+	m.noticeSignals(m.processes...)
 }
 
 func (p *process) releaseVforker() {
