@@ -1,7 +1,6 @@
 package run
 
 import (
-	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/json"
@@ -169,11 +168,10 @@ func (o Order) simulationConfig(saved *Simulation) (cfg simulation.Config, err e
 			Argv:      []string{"raftcheck", RecorderCommand},
 			Env:       append(sandbox.HelperEnvironment("recorder"), "TZ=UTC", "TMPDIR=/dev/shm"),
 			DirInside: path.Join(sandbox.Dir, path.Base(inside.Dir))}}
-	var dirErr, workDirErr error
-	cfg.Main.Dir, dirErr = filepath.Abs(o.Dir)
-	cfg.Main.WorkDir, workDirErr = os.Getwd()
-	cfg.Main.Input, err = json.Marshal(input)
-	return cfg, cmp.Or(dirErr, workDirErr, err)
+	if cfg.Main.Dir, err = filepath.Abs(o.Dir); err == nil {
+		cfg.Main.Input, err = json.Marshal(input)
+	}
+	return cfg, err
 }
 
 // RecordInside is the main function of the recorder. It reads its input from e.Stdin, and writes a

@@ -44,11 +44,11 @@ type Branch struct {
 }
 
 // Main is the first process, with which the simulation ends. It can read the files of this machine,
-// and creates the other machines through sandbox.TracerSocket.
+// and creates the other machines through sandbox.TracerSocket. It starts in the root directory: the
+// name of the caller's would change its heap, and sooner or later the schedule.
 type Main struct {
 	Program   string
 	Argv, Env []string
-	WorkDir   string
 	// Input is its standard input. Its other streams are those of the tracer.
 	Input []byte
 	// Dir is the directory to which it can write, and which it sees at DirInside.

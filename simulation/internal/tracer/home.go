@@ -98,7 +98,7 @@ func (tr *tracer) startMain(stdout, stderr io.Writer) {
 	streams := []int{must(unix.Open(input, unix.O_RDONLY|unix.O_CLOEXEC, 0)), tr.pipeTo(stdout),
 		tr.pipeTo(stderr)}
 	tr.main = must(m.start(sandbox.Process{Program: sandbox.ProgramPath(false), Argv: main.Argv,
-		Env: main.Env, WorkDir: main.WorkDir, DataDir: main.DirInside}, streams, nil))
+		Env: main.Env, DataDir: main.DirInside}, streams, nil))
 }
 
 // pipeTo returns the write end of a pipe whose data goes to w. The tracer empties the pipe before
