@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/report/render"
 	"github.com/raftcheck/raftcheck/triage/failure"
@@ -90,6 +91,9 @@ func (r *Report) describeRun() string {
 	work := "%d s of work"
 	if len(r.Faults) > 0 {
 		work += " under faults"
+	}
+	if r.Run.Runtime == rights.Simulated {
+		work += " in virtual time"
 	}
 	nodes := render.FormatNonZero(len(r.Run.Nodes), "%d "+render.Plural(len(r.Run.Nodes), "node"))
 	if len(r.Run.Kinds) > 0 {
