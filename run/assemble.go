@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/clientdriver"
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/simulated"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -22,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/run/internal/apirun"
 	"github.com/raftcheck/raftcheck/run/plant"
+	"github.com/raftcheck/raftcheck/simulation"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -71,6 +73,9 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 	}
 	test.Begin = func(nodes []sut.Node) (harness.Recorder, error) {
 		h, err := r.setTiming(h, timing.Store{Start: time.Since(began), Boot: time.Since(nodesStartedAt)})
+		if err == nil && r.saved != nil {
+			err = simulated.Call(ctx, simulation.OpServing, nil)
+		}
 		if err != nil {
 			return nil, err
 		}

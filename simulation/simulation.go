@@ -25,5 +25,11 @@ type (
 	Result = tracer.Result
 )
 
-// OpTrail is the op with which the first process asks the tracer for the [Trail] so far.
-const OpTrail = tracer.OpTrail
+// The ops that the first process can send to the tracer.
+const (
+	// OpTrail asks for the [Trail] so far.
+	OpTrail = tracer.OpTrail
+	// OpServing says that the nodes work, even without the files of /proc that they have missed. If
+	// one misses another file later, the simulation ends.
+	OpServing = tracer.OpServing
+)

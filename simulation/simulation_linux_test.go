@@ -59,7 +59,8 @@ func printChance() {
 		}
 		clients.Wait()
 		script := "head -c 8 /dev/urandom | od -x; date +%N; echo $$; ls -i /dev/shm /etc/hosts;" +
-			"cat /proc/[0-9]*/stat /proc/self/statm /proc/stat /proc/meminfo"
+			"cat /proc/[0-9]*/stat /proc/self/statm /proc/self/limits /proc/stat /proc/meminfo " +
+			"/proc/loadavg /proc/uptime"
 		fmt.Printf(" %s %d %q\n", rand.Text(), time.Now().UnixNano(),
 			must(exec.Command("sh", "-c", script).Output()))
 		time.Sleep(time.Minute)
@@ -94,6 +95,11 @@ func TestWhatCannotBeSimulatedEndsTheSimulation(t *testing.T) {
 		"system call 308": func() { _ = unix.Setns(0, 0) },
 		"unshare":         func() { _ = unix.Unshare(unix.CLONE_NEWNET) },
 		"job control":     func() { _ = unix.Kill(unix.Getpid(), unix.SIGSTOP) },
+		"signalfd of another process": func() {
+			child := exec.Command("bash", "-c", "read -t 0")
+			child.Stdin = os.NewFile(uintptr(must(unix.Signalfd(-1, signalMask(), 0))), "signals")
+			_ = child.Run()
+		},
 		"hardly a system call": func() {
 			for i := 0; os.Args[0] != ""; i++ {
 				if os.Args[1] = ""; i%1e7 == 0 {

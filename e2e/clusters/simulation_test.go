@@ -79,6 +79,29 @@ func TestASimulatedFailureIsReplayedExactlyFromItsHistory(t *testing.T) {
 	}
 }
 
+// A simulation lacks most of /proc. Both builds miss a file at each start, and do without it.
+func TestACrashForLackOfASimulatedFileIsNoFinding(t *testing.T) {
+	t.Parallel()
+	c := inNewDirectory(t)
+	addFile(t, filepath.Join(c.dir, "store.yaml"), readFile(t, checkout, smallStore+".yaml"))
+	for _, r := range []struct {
+		build, want string
+		code        int
+	}{
+		{"needs-proc", "needs the file /proc/vmstat", exit.Failure},
+		{"crash", "the index is missing", exit.Invalid},
+	} {
+		must(t, compile(smallStore, filepath.Join(c.dir, r.build), static(),
+			"-ldflags=-s -X main.build=reads-proc+"+r.build))
+		code, stdout, stderr := c.run(t, "test", "--runtime=sim", "--system=store.yaml", "--nodes=1",
+			"--seed=1", "--binary", r.build, "--workload=register", "--faults=kill", "--rate=20",
+			"--time-limit=3s")
+		if code != r.code || !strings.Contains(stdout+stderr, r.want) {
+			t.Errorf("%s: exit code %d, want %d and %q", r.build, code, r.code, r.want)
+		}
+	}
+}
+
 // PostgreSQL has many processes, which share memory and wake each other through a signalfd.
 func TestPostgresRepeatsInASimulation(t *testing.T) {
 	testenv.SkipUnlessLong(t)

@@ -86,6 +86,9 @@ func (t *thread) pollFiles(fds []unix.PollFd) {
 	for i, fd := range fds {
 		if own[i] = (unix.PollFd{Fd: noFile, Events: fd.Events}); fd.Fd >= 0 {
 			own[i].Fd = int32(t.file(int(fd.Fd)))
+			if f, ok := t.emulated(int(fd.Fd)).(*signalFile); ok {
+				f.checkOwner(t)
+			}
 		}
 	}
 	pollAll(own)

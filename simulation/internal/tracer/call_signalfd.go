@@ -79,13 +79,17 @@ func (f *signalFile) onEvents(events uint32) {
 	}
 }
 
+// checkOwner refuses a thread that has inherited the file, which would show it the wrong signals.
+func (f *signalFile) checkOwner(t *thread) {
+	if t.process != f.owner {
+		t.unsupported("a signalfd of another process")
+	}
+}
+
 // transfer serves a read or a write.
 func (f *signalFile) transfer(t *thread, tr transfer) result {
 	room := tr.size() / int(unsafe.Sizeof(unix.SignalfdSiginfo{}))
-	switch {
-	case t.process != f.owner:
-		return t.unsupported("a signalfd of another process")
-	case tr.isWrite || room == 0:
+	if f.checkOwner(t); tr.isWrite || room == 0 {
 		return failure(unix.EINVAL)
 	}
 	if f.withdraw(t.file(t.intArg(0)), 0); !f.hasSignalFor(t) {

@@ -124,9 +124,9 @@ func (t *thread) transferCall() (result, bool) {
 		return result(t.scatter(tr, data)), true
 	}
 	switch f := t.emulatedBy(&st).(type) {
-	case *timerFile:
-		return f.transfer(t, tr), true
-	case *signalFile:
+	case interface {
+		transfer(*thread, transfer) result
+	}: // a timerfd or a signalfd
 		return f.transfer(t, tr), true
 	case *socket:
 		if res, isDone := f.transfer(t, tr); isDone {

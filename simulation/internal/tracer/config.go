@@ -84,8 +84,13 @@ type Trail struct {
 	Interrupt *Interrupt `json:"interrupt,omitempty"`
 }
 
-// OpTrail is the op that returns the [Trail] so far. It needs no sandbox.
-const OpTrail = "trail"
+// The ops that need no sandbox.
+const (
+	// OpTrail returns the [Trail] so far.
+	OpTrail = "trail"
+	// OpServing says that the nodes have started, and work.
+	OpServing = "serving"
+)
 
 // hashInterval is the virtual time between two of [Trail.Hashes].
 const hashInterval = time.Second

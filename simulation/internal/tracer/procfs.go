@@ -17,23 +17,26 @@ import (
 )
 
 // Most files of /proc show real time, load or memory. A program sees those that are the same in
-// each simulation, and stand-ins for a few. The others seem not to exist.
+// each simulation, and stand-ins for a few. For the others see [thread.missProcFile].
 var (
-	steadyProcFiles = regexp.MustCompile(`^/proc(/\d+(/task/\d+)?(/(maps|cmdline|comm|environ|fd|` +
-		`task))?|/sys/(vm|net/core)/.*|/filesystems)?$`)
-	processDir = regexp.MustCompile(`^/proc/\d+/`)
+	// These match a path whose IDs are replaced. Kernels can be built without the optional files.
+	steadyProcFiles = regexp.MustCompile(`^/proc(/PID(/task/PID)?(/(maps|cmdline|comm|environ|fd|` +
+		`limits|task))?|/sys/(vm|net/core)/.*|/filesystems)?$`)
+	optionalProcFiles = regexp.MustCompile(`/(smaps|smaps_rollup|io|schedstat|cgroups?|pressure/.*)$`)
+
+	idInPath = regexp.MustCompile(`/\d+\b`)
 )
 
 // openedProcFile returns the result of a call that has opened a file of /proc as fd.
 func (t *thread) openedProcFile(fd int) result {
-	path := t.pathOf(fd)
+	path := idInPath.ReplaceAllString(t.pathOf(fd), "/PID")
 	if steadyProcFiles.MatchString(path) {
 		return made
 	}
 	text := t.standInFor(path, t.file(fd))
 	t.mustInject(t.lastCallSite(), unix.SYS_CLOSE, uint64(fd))
 	if text == "" {
-		return failure(unix.ENOENT)
+		return t.missProcFile(path)
 	}
 	name := t.vdsoAt + vdso.ScratchOffset
 	tracee.Store(&t.Thread, name, byte(0))
@@ -44,19 +47,37 @@ func (t *thread) openedProcFile(fd int) result {
 	return result(fd)
 }
 
+// missProcFile makes a file seem not to exist, if the program is known to do without it. A store
+// has shown that for the files that it missed before [OpServing]. For lack of any other, it might
+// crash or hang, and that would look like a bug.
+func (t *thread) missProcFile(path string) result {
+	switch {
+	case t.job == nil || !t.job.isNode || optionalProcFiles.MatchString(path):
+	case !t.isServing:
+		t.needlessFiles[path] = true
+	case !t.needlessFiles[path]:
+		return t.unsupported("the file %s", path)
+	}
+	return failure(unix.ENOENT)
+}
+
 // standInFor returns the text that replaces a file of /proc, or "".
 func (m *machine) standInFor(path string, file int) string {
-	switch {
-	case path == "/proc/meminfo":
+	switch path {
+	case "/proc/loadavg":
+		return "0.00 0.00 0.00 1/1 1\n"
+	case "/proc/uptime":
+		return fmt.Sprintf("%.2f %[1].2f\n", m.monotonic.Read().Seconds())
+	case "/proc/meminfo":
 		return fmt.Sprintf("MemTotal: %d kB\nMemFree: %d kB\nMemAvailable: %[2]d kB\nBuffers: 0 kB\n"+
 			"Cached: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n", memoryBytes>>10, freeBytes>>10)
-	case path == "/proc/stat":
+	case "/proc/stat":
 		const ticks = " 0 0 0 0 0 0 0 0 0 0\n"
 		return fmt.Sprintf("cpu %scpu0%[1]sbtime %d\n", ticks,
 			(m.wall.Read()-m.monotonic.Read()).Round(time.Second)/time.Second)
-	case path == processDir.FindString(path)+"statm":
+	case "/proc/PID/statm":
 		return "25000 25000 0 0 0 25000 0\n" // in pages
-	case path == processDir.FindString(path)+"stat":
+	case "/proc/PID/stat":
 		return m.steadyStat(string(m.readSome(file)))
 	}
 	return ""

@@ -42,6 +42,9 @@ type tracer struct {
 	// isKilling says that processes may end with SIGKILL. At other times it comes from outside.
 	isKilling bool
 	buffer    []byte
+	// isServing says that [OpServing] has come. For needlessFiles see [thread.missProcFile].
+	isServing     bool
+	needlessFiles map[string]bool
 
 	turn   uint64
 	hash   uint64
@@ -72,7 +75,8 @@ func must[T any](value T, err error) T {
 func Run(cfg Config, interrupt *atomic.Int32, stdout, stderr io.Writer) (res Result) {
 	runtime.LockOSThread()
 	tr := &tracer{cfg: cfg, world: world.New(cfg.Seed), machinesNamed: map[string]int{},
-		threads: map[int]*thread{}, pairs: map[uint64]emulated{}, buffer: make([]byte, 256<<10)}
+		threads: map[int]*thread{}, pairs: map[uint64]emulated{}, buffer: make([]byte, 256<<10),
+		needlessFiles: map[string]bool{}}
 	defer func() {
 		switch p := recover().(type) {
 		case nil:

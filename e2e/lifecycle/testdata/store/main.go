@@ -54,6 +54,9 @@ func main() {
 	if has("does-not-start") {
 		log.Fatal("the settings are invalid")
 	}
+	if has("reads-proc") {
+		_, _ = os.ReadFile("/proc/self/status")
+	}
 	s, err := open()
 	if err != nil {
 		log.Fatal(err)
@@ -170,6 +173,10 @@ func (s *store) put(w http.ResponseWriter, r *http.Request) {
 	s.writes[key]++
 	switch {
 	case !s.restarted:
+	case has("needs-proc"): // no bug
+		if _, err := os.ReadFile("/proc/vmstat"); err != nil {
+			log.Fatal(err)
+		}
 	case has("crash"):
 		log.Fatal("the index is missing")
 	case has("outage") && time.Since(s.started) < outage,
