@@ -1,12 +1,10 @@
 // Package deploy describes the containers of a cluster as a Compose file does: the nodes, and the
 // other services that they need. Package compose reads such a description, the driver for system
-// files passes it on, and the Docker runtime creates the containers.
+// files passes it on, and the runtime creates the containers.
 package deploy
 
 import (
-	"io/fs"
 	"net/netip"
-	"path"
 	"reflect"
 	"regexp"
 	"slices"
@@ -161,30 +159,6 @@ type Volume struct {
 	Files []File
 }
 
-// File is a regular file, a directory or a symbolic link in a container.
-type File struct {
-	Path string
-	Mode fs.FileMode
-	// Content is the content of a regular file, or the target of a link.
-	Content string
-	// Copied reports that the file comes from [Service.Copies], and not from the Compose file itself.
-	Copied bool
-	// Secret reports that the content must not be saved.
-	Secret bool `json:"-"`
-}
-
-// IsBinary reports whether the content is not text.
-func (f File) IsBinary() bool { return strings.Contains(f.Content, "\x00") }
-
-// FilesAt returns files with dir before their paths.
-func FilesAt(dir string, files []File) []File {
-	files = slices.Clone(files)
-	for i, f := range files {
-		files[i].Path = path.Join(dir, f.Path)
-	}
-	return files
-}
-
 // IsBelow reports whether a clean path is inside dir, which may be empty for no directory.
 func IsBelow(name, dir string) bool { return dir != "" && strings.HasPrefix(name, dir+"/") }
 
@@ -205,7 +179,7 @@ type Health struct {
 	// Limit is how long the service may take to become healthy.
 	Limit time.Duration
 	// Timeout ends one attempt of the test; 0 if the timeout of the image applies.
-	Timeout time.Duration `json:"-"`
+	Timeout time.Duration `json:",omitempty"`
 }
 
 // addresses matches IPv4 addresses in text.

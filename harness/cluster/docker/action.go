@@ -9,6 +9,7 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/services"
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/faultinfo/action"
 )
@@ -19,14 +20,8 @@ func (n *node) serviceFor(ctx context.Context, s pod.Start) (deploy.Service, err
 	if err != nil {
 		return deploy.Service{}, err
 	}
-	svc := withCommand(n.service, s.Command, info)
-	entrypoint := svc.Entrypoint
-	if entrypoint == nil {
-		entrypoint = info.entrypoint
-	}
-	args := info.commandOf(svc)[len(entrypoint):]
-	svc.Entrypoint, svc.Command = s.Action.CommandLine(entrypoint, args), nil
-	return n.c.remapAddresses(svc), s.Action.CheckShell(entrypoint, args)
+	svc, err := services.WithAction(services.WithCommand(n.service, s.Command, info), s.Action, info)
+	return n.c.project.Remap(svc), err
 }
 
 // prepareAction makes the container run the command line of s.Action, or the node's own again.

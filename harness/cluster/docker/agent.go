@@ -56,7 +56,7 @@ func (n *node) createAgent(ctx context.Context, mounts ...mount.Mount,
 					Target: launcher.DataVolume}}
 			}
 			n.c.join(h)
-			h.Sysctls, h.ExtraHosts = n.c.engine.sysctls(), n.c.remapAll(n.service.Hosts)
+			h.Sysctls, h.ExtraHosts = n.c.engine.sysctls(), n.c.project.RemapAll(n.service.Hosts)
 			h.Mounts = append(h.Mounts, mounts...)
 			if n.c.isPooled() {
 				// The agent needs FSETID to restore the modes of files, and SYS_NICE to adjust its timers.

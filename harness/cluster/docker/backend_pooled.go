@@ -76,15 +76,15 @@ func (b *pooledBackend) provideContainer(ctx context.Context, s deploy.Service, 
 	if err != nil {
 		return err
 	}
-	b.program = launcher.Program{Args: info.commandOf(s), Env: maps.Clone(s.Env)}
-	preload := preloadOf(s, info.env)
+	b.program = launcher.Program{Args: info.CommandOf(s), Env: maps.Clone(s.Env)}
+	preload := preloadOf(s, info.Env)
 	s = withoutProgram(s)
 	if preload != "" {
 		// The launcher may not work with these libraries, so preload them only for the program.
 		s.Env = map[string]string{launcher.PreloadEnv: ""}
 		b.program.Env[launcher.PreloadEnv] = preload
 	}
-	settings := digestOf(info.id, s)
+	settings := digestOf(info.ID, s)
 	if settings != b.pod.settingsDigest {
 		if err := b.replaceContainer(ctx, s, image); err != nil {
 			return err

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -15,6 +14,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/services"
+	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
@@ -39,11 +40,11 @@ type dockerCluster struct {
 	// servicePods have only agents, one for each service that is not a node.
 	servicePods []*node
 
-	services  map[string]*serviceInstance // the nodes and the other services, by name
-	addresses map[netip.Addr]netip.Addr   // from a Compose file's addresses to the run's
+	project  *services.Project
+	services map[string]*serviceInstance // the nodes and the other services, by name
 
 	imagesMu sync.Mutex // guards images
-	images   map[string]imageInfo
+	images   map[string]deploy.Image
 
 	watchCtx     context.Context // ends when exits of nodes are no longer reported
 	stopWatching context.CancelFunc
@@ -63,7 +64,7 @@ var (
 
 func newCluster(r *Runtime, tb *testbed, spec cluster.Spec) *dockerCluster {
 	c := &dockerCluster{testbed: tb, engine: r.engine, spec: spec,
-		log: r.cfg.Log.With("run", spec.Run), images: map[string]imageInfo{}}
+		log: r.cfg.Log.With("run", spec.Run), images: map[string]deploy.Image{}}
 	c.watchCtx, c.stopWatching = context.WithCancel(context.Background())
 	return c
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,79 +18,44 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/testcontainers/testcontainers-go"
 
-	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/services"
 	"github.com/raftcheck/raftcheck/harness/deploy"
-	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// withCommand returns a node's service with the settings of a command, which take precedence, and
-// with the variables of [pod.Env].
-func withCommand(s deploy.Service, cmd sut.Command, image imageInfo) deploy.Service {
-	if len(cmd.Entrypoint) > 0 {
-		s.Entrypoint = cmd.Entrypoint
+// Inspect returns the ID and the defaults of an image that the engine has.
+func (e *Engine) Inspect(ctx context.Context, ref string) (deploy.Image, error) {
+	found, err := e.cli.ImageInspect(ctx, ref)
+	if err != nil {
+		return deploy.Image{}, fmt.Errorf("look for image %s: %w", ref, err)
 	}
-	if len(cmd.Args) > 0 {
-		s.Command = cmd.Args
+	image := deploy.Image{ID: found.ID}
+	if cfg := found.Config; cfg != nil {
+		image = deploy.Image{ID: found.ID, User: cfg.User, WorkDir: cfg.WorkingDir,
+			Entrypoint: cfg.Entrypoint, Command: cfg.Cmd, Env: cfg.Env, Volumes: sortedKeys(cfg.Volumes)}
+		if h := cfg.Healthcheck; h != nil {
+			image.Health = deploy.Health{Test: h.Test, Timeout: h.Timeout}
+		}
 	}
-	env := map[string]string{}
-	maps.Copy(env, s.Env)
-	maps.Copy(env, cmd.Env)
-	s.Env = pod.Env(env, image.env)
-	s.Data = cmp.Or(s.Data, cmd.DataDir)
-	s.User, s.WorkDir = cmp.Or(cmd.User, s.User), cmp.Or(cmd.WorkDir, s.WorkDir)
-	s.Files, s.Volumes = slices.Clone(s.Files), slices.Clone(s.Volumes)
-	for _, path := range sortedKeys(cmd.Files) {
-		s.Files = append(s.Files, deploy.File{Path: path, Mode: 0o755, Content: cmd.Files[path]})
-	}
-	for _, path := range cmd.Writable {
-		s.Volumes = append(s.Volumes, deploy.Volume{Name: s.Name + ":" + path, Path: path})
-	}
-	if cmd.Unconfined {
-		s.ReadOnly, s.CapDrop = false, nil
-	}
-	return s
+	return image, nil
 }
 
-// imageInfo holds the ID of an image, and the defaults that it sets for its containers.
-type imageInfo struct {
-	id, user                          string
-	entrypoint, command, env, volumes []string
-}
-
-// inspectImage returns the ID and the defaults of an image. It asks the engine once in each run.
-func (c *dockerCluster) inspectImage(ctx context.Context, image string) (imageInfo, error) {
+// inspectImage is [Engine.Inspect], but asks the engine once in each run.
+func (c *dockerCluster) inspectImage(ctx context.Context, ref string) (deploy.Image, error) {
 	c.imagesMu.Lock()
 	defer c.imagesMu.Unlock()
-	if info, ok := c.images[image]; ok {
-		return info, nil
+	if image, ok := c.images[ref]; ok {
+		return image, nil
 	}
-	found, err := c.engine.cli.ImageInspect(ctx, image)
-	if err != nil {
-		return imageInfo{}, fmt.Errorf("look for image %s: %w", image, err)
+	image, err := c.engine.Inspect(ctx, ref)
+	if err == nil {
+		c.images[ref] = image
 	}
-	info := imageInfo{id: found.ID}
-	if cfg := found.Config; cfg != nil {
-		info = imageInfo{id: found.ID, user: cfg.User, entrypoint: cfg.Entrypoint, command: cfg.Cmd,
-			env: cfg.Env, volumes: sortedKeys(cfg.Volumes)}
-	}
-	c.images[image] = info
-	return info, nil
-}
-
-// commandOf returns the program and the arguments with which a service of this image starts.
-func (i imageInfo) commandOf(s deploy.Service) []string {
-	switch {
-	case s.Entrypoint != nil:
-		return slices.Concat(s.Entrypoint, s.Command)
-	case len(s.Command) > 0:
-		return slices.Concat(i.entrypoint, s.Command)
-	}
-	return slices.Concat(i.entrypoint, i.command)
+	return image, err
 }
 
 // createContainer creates the container of a service, with its volumes and files. configureHost
 // sets what differs between nodes and other services. The caller must already have applied
-// [dockerCluster.remapAddresses] to s.
+// [services.Project.Remap] to s.
 func (c *dockerCluster) createContainer(
 	ctx context.Context, s deploy.Service, req testcontainers.ContainerRequest,
 	configureHost func(*container.HostConfig),
@@ -100,8 +64,8 @@ func (c *dockerCluster) createContainer(
 	if err != nil {
 		return nil, err
 	}
-	s.Volumes = volumesOf(s, info.volumes)
-	s.User = cmp.Or(s.User, info.user)
+	s.Volumes = services.VolumesOf(s, info.Volumes)
+	s.User = cmp.Or(s.User, info.User)
 	mounts, err := c.mountsOf(ctx, s)
 	if err != nil {
 		return nil, err

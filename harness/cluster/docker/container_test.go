@@ -12,6 +12,8 @@ import (
 	"github.com/docker/docker/api/types/image"
 	dockermount "github.com/docker/docker/api/types/mount"
 	"github.com/moby/moby/api/types/mount"
+
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/services"
 )
 
 func TestTheLinksOfAnImageStay(t *testing.T) {
@@ -41,7 +43,7 @@ func TestTheLinksOfAnImageStay(t *testing.T) {
 			dockercontainer.RemoveOptions{RemoveVolumes: true}))
 	}()
 
-	s := plainService("n1")
+	s := services.Plain("n1")
 	s.User = "70"
 	must(t, e.populate(ctx, ctr.ID, s, []mount.Mount{{Target: "/data"}}))
 	for _, path := range []string{"/tmp", "/data"} {

@@ -69,7 +69,7 @@ func (n *node) addLauncher(ctx context.Context, s *deploy.Service, image string)
 	if err != nil {
 		return err
 	}
-	if preload := preloadOf(*s, info.env); preload != "" {
+	if preload := preloadOf(*s, info.Env); preload != "" {
 		env := map[string]string{}
 		maps.Copy(env, s.Env)
 		env[launcher.PreloadEnv], env[launcher.DeferredPreloadEnv] = "", preload
@@ -82,7 +82,7 @@ func (n *node) addLauncher(ctx context.Context, s *deploy.Service, image string)
 	if n.c.shared != nil {
 		dir = "/"
 	}
-	s.Command = slices.Concat(args, info.commandOf(*s))
+	s.Command = slices.Concat(args, info.CommandOf(*s))
 	s.Entrypoint = wire.GateCommand(dir, n.c.libraries)
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/services"
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -26,7 +27,7 @@ type node struct {
 	*pod.Pod
 	c       *dockerCluster
 	backend backend
-	// service describes the node's container. The system's command overrides it; see [withCommand].
+	// service describes the node's container. The system's command overrides it.
 	service deploy.Service
 	// isMember says that the node starts with the cluster. Otherwise it is a spare, which may join
 	// later.
@@ -170,7 +171,7 @@ func (n *node) prepare(ctx context.Context, cmd sut.Command, image string) error
 	if err != nil {
 		return err
 	}
-	s := n.c.remapAddresses(withCommand(n.service, cmd, info))
+	s := n.c.project.Remap(services.WithCommand(n.service, cmd, info))
 	// n.image is set only on success, so that after an error the next call does not return early.
 	n.image, n.command, n.env, n.dataDir = "", cmd, s.Env, s.Data
 	n.SetDirs(n.c.ownDirs(s))

@@ -17,35 +17,10 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
 
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/services"
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/wire"
 )
-
-// volumesOf returns the volumes of a container, apart from its data. They include the volumes that
-// its image declares. Otherwise the engine would create those anew for each container, and a node
-// would lose their files when its container is replaced.
-func volumesOf(s deploy.Service, imageVolumes []string) []deploy.Volume {
-	all := slices.Clone(s.Volumes)
-	for i, v := range all {
-		isInVolume := func(f deploy.File) bool {
-			isInNestedData := deploy.IsBelow(f.Path, s.Data) && deploy.IsBelow(s.Data, v.Path)
-			return deploy.IsBelow(f.Path, v.Path) && !isInNestedData
-		}
-		// If the service adds its own files to a copied directory, it gets a private volume for the
-		// directory, so that other services do not see these files.
-		if v.Files != nil && slices.ContainsFunc(s.Files, isInVolume) {
-			all[i].Name, all[i].ReadOnly = s.Name+":"+v.Path, false
-		}
-	}
-	for _, at := range imageVolumes {
-		at = path.Join("/", at)
-		if _, isTmpfs := s.Tmpfs[at]; !isTmpfs && at != path.Clean(s.Data) &&
-			!slices.ContainsFunc(all, func(v deploy.Volume) bool { return path.Clean(v.Path) == at }) {
-			all = append(all, deploy.Volume{Name: s.Name + ":" + at, Path: at})
-		}
-	}
-	return all
-}
 
 // mountsOf creates the volumes of a service, unless they exist, and returns their mounts.
 func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount.Mount, error) {
@@ -125,7 +100,7 @@ func (c *dockerCluster) servicesMounting(name string) (all []*serviceInstance) {
 // sharedPaths returns the paths at which a service mounts volumes that other services mount too. It
 // omits volumes that all services mount read-only.
 func (c *dockerCluster) sharedPaths(s deploy.Service) (paths []string) {
-	for _, v := range append(volumesOf(s, nil), deploy.Volume{Name: s.DataVolume, Path: s.Data}) {
+	for _, v := range append(services.VolumesOf(s, nil), deploy.Volume{Name: s.DataVolume, Path: s.Data}) {
 		canWrite := func(svc *serviceInstance) bool {
 			return svc.DataVolume == v.Name || slices.ContainsFunc(svc.Volumes,
 				func(mounted deploy.Volume) bool { return mounted.Name == v.Name && !mounted.ReadOnly })
@@ -166,7 +141,7 @@ func (c *dockerCluster) fillVolume(
 	if err != nil {
 		return err
 	}
-	s := c.remapAddresses(deploy.Service{User: user, Files: deploy.FilesAt(at, v.Files)})
+	s := deploy.Service{User: user, Files: deploy.FilesAt(at, c.project.RemapFiles(v.Files))}
 	return errors.Join(c.engine.populate(ctx, id, s, nil), c.engine.removeContainer(ctx, id))
 }
 
@@ -184,7 +159,7 @@ func (c *dockerCluster) volumeOwner(ctx context.Context, all []*serviceInstance,
 		if svc.node != nil {
 			user = cmp.Or(c.spec.System.Command(svc.node.Node, c.Nodes()).User, user)
 		}
-		if user = cmp.Or(user, info.user); !isRoot(user) {
+		if user = cmp.Or(user, info.User); !isRoot(user) {
 			break
 		}
 	}
