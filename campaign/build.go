@@ -9,7 +9,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
 	"github.com/raftcheck/raftcheck/run/cli/terminal"
 	"github.com/raftcheck/raftcheck/run/provision"
@@ -75,7 +74,7 @@ func (p *Plan) findCopy(
 	ctx context.Context, src sut.Source, original history.Build, flag string, notify func(string),
 ) (kept sut.Source, err error) {
 	kept.Binary = original.Kept
-	if p.Config.Runtime == "docker" {
+	if p.Rights().Images && !provision.IsProgram(original.Kept, p.Config.Runtime) {
 		kept = sut.Source{Image: original.Kept}
 	}
 	configured, hasDigest := cmp.Or(src.Binary, src.Image), original.Digest != ""
@@ -97,7 +96,7 @@ func (p *Plan) findCopy(
 		}
 		p.replacedBuilds = append(p.replacedBuilds, cmp.Or(configured, src.Dockerfile))
 		return kept, nil
-	case findErr != nil && (src.Binary != "" || rights.On(p.Config.Runtime).HostPrograms):
+	case findErr != nil && (src.Binary != "" || provision.IsProgram(src.Image, p.Config.Runtime)):
 		return kept, exit.WithHint(fmt.Errorf("cannot find the run's original build, %s: %w",
 			description, findErr), flag+" FILE selects the build to use")
 	case findErr != nil:

@@ -74,7 +74,7 @@ func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.
 	test.Begin = func(nodes []sut.Node) (harness.Recorder, error) {
 		h, err := r.setTiming(h, timing.Store{Start: time.Since(began), Boot: time.Since(nodesStartedAt)})
 		if err == nil && r.saved != nil {
-			err = simulated.Call(ctx, simulation.OpServing, nil)
+			err = simulated.Call(ctx, simulation.OpServing, nil, nil)
 		}
 		if err != nil {
 			return nil, err

@@ -17,21 +17,26 @@ func (s *Spec) ComposeNotes() (notes []string) {
 	return notes
 }
 
-// runtimeDifferences says, by runtime, how a node's environment differs from that of "docker run".
-// TestContainersAreAsComposeStartsThem shows that there are no other differences on Docker.
-var runtimeDifferences = map[string]string{
-	"docker": "the store is not process 1, and reverse lookups return the run's own container names",
-	"local":  inSandbox, rights.Simulated: inSandbox,
+// differences says how a node's environment differs from that of "docker run", or returns "".
+// TestContainersAreAsComposeStartsThem shows that there are no other differences for images.
+func differences(r rights.Set, usesImages bool) string {
+	switch {
+	case usesImages && r.RealTime:
+		return "the store is not process 1, and reverse lookups return the run's own container names"
+	case usesImages:
+		return "the store is not process 1, and finds names only in /etc/hosts"
+	case r.HostPrograms:
+		return "the store has no privileges, and can write only to node.data, /tmp and " +
+			"/dev/shm; if it writes to its working directory, set node.workdir to node.data"
+	}
+	return ""
 }
-
-const inSandbox = "the store has no privileges, and can write only to node.data, /tmp and " +
-	"/dev/shm; if it writes to its working directory, set node.workdir to node.data"
 
 // announceDifferences tells the author of a system file what the nodes see that they would not see
 // under Docker or Compose.
-func (s *Spec) announceDifferences(n narrator) {
+func (s *Spec) announceDifferences(n narrator, usesImages bool) {
 	notes := s.ComposeNotes()
-	if text := runtimeDifferences[s.Config.Runtime]; text != "" && s.Capabilities.Described {
+	if text := differences(s.Rights(), usesImages); text != "" && s.Capabilities.Described {
 		notes = append(notes, "unlike under docker run, "+text)
 	}
 	for _, note := range notes {

@@ -26,9 +26,6 @@ func (s *Spec) header() (history.Header, error) {
 		Restart: s.Schedule.Uses(faultname.Kill), Drawn: s.groupFaults, Waived: s.Promises.Waive,
 		CrashStates: TestsCrashStates(cfg), Attached: s.attachedHeader(),
 	}
-	if h.Setup, err = SetupDigest(cfg, s.System); err != nil {
-		return history.Header{}, err
-	}
 	if h.Plan, err = json.Marshal(s.Schedule); err != nil {
 		return history.Header{}, fmt.Errorf("save the plan: %w", err)
 	}

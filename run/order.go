@@ -23,6 +23,8 @@ type Order struct {
 	Dir string
 	// Nodes has the runtime, and the programs or images of the nodes.
 	Nodes *provision.Ready
+	// Setup is [SetupDigest]. A simulation may lack the files that it covers.
+	Setup string
 	// HasStarted says that an earlier run has started a cluster of the same builds.
 	HasStarted bool
 	// Proofs and Lag are what earlier runs had added to [Request.Proofs].

@@ -149,7 +149,8 @@ func (p *Prepared) makeOrder(ctx context.Context) error {
 	p.Order = Order{Spec: q.Spec, Known: q.Known, Options: q.Options, Dir: p.dir.Dir(), Nodes: nodes,
 		HasStarted: q.Machine.HasStarted(q.System, nodes)}
 	p.Order.Proofs, p.Order.Lag = q.Proofs.All()
-	return nil
+	p.Order.Setup, err = SetupDigest(q.Config, q.System)
+	return err
 }
 
 // referToSuppliedPlan points the settings at the saved plan file if the caller supplied the plan,

@@ -148,7 +148,7 @@ func (r *activeRun) execute(ctx context.Context) (err error) {
 // saveConfigAndPlan saves the configuration and the plan, and returns the header for the history.
 func (r *activeRun) saveConfigAndPlan() (history.Header, error) {
 	h, err := r.header()
-	h.Planted, h.MustServe = PlantedNotice(r.Config.Control), r.MustServe
+	h.Planted, h.MustServe, h.Setup = PlantedNotice(r.Config.Control), r.MustServe, r.Setup
 	h.CrashStates = h.CrashStates && !r.Skips.CrashStates
 	return h, errors.Join(err, r.saveNotice(h.Planted), r.dir.WriteJSON(store.ConfigFile, r.Config),
 		r.dir.WriteJSON(store.ScheduleFile, r.Schedule))

@@ -34,7 +34,8 @@ func (r *activeRun) recordSimulation(ctx context.Context) error {
 		return nil
 	}
 	s := Simulation{Order: r.saved}
-	if err := simulated.Call(context.WithoutCancel(ctx), simulation.OpTrail, &s.Trail); err != nil {
+	err := simulated.Call(context.WithoutCancel(ctx), simulation.OpTrail, nil, &s.Trail)
+	if err != nil {
 		return err
 	}
 	return r.observeAtEnd(simulationObservation, s)
@@ -73,7 +74,11 @@ func (s *Simulation) WhyNotRepeatable(q Request) (string, error) {
 		!maps.Equal(was.SystemFiles, is.SystemFiles) || was.Runtime != is.Runtime {
 		return "the system file or its options have changed", nil
 	}
-	return "", nil
+	setup, err := SetupDigest(is, q.System)
+	if err == nil && setup != saved.Setup {
+		return "the Compose file, a script or the client program has changed", nil
+	}
+	return "", err
 }
 
 // History reads the history of a run, or returns the error of raftcheck that has spoiled the run.

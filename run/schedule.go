@@ -190,13 +190,14 @@ func (q *Request) provisionNodes(ctx context.Context, n narrator) (*provision.Re
 			n.say("%s: the nodes run in Linux namespaces (--runtime local)", provision.DockerProblem(why))
 		}
 	}
-	q.announceDifferences(n)
-	return provision.Open(ctx, provision.Request{
+	request := provision.Request{
 		Runtime: c.Runtime, System: q.System, Log: n.log, Progressf: n.say,
 		Source:       sut.Source{Image: c.Image, Binary: c.Binary, Dockerfile: c.Dockerfile},
-		UpgradeBuild: c.UpgradeTo, BuildCache: q.BuildCache, Probe: q.needsProbe() || q.CountSyncs,
-		Machine: q.Machine, NewContainers: q.NewContainers,
-	})
+		UpgradeBuild: c.UpgradeTo, BuildCache: cmp.Or(q.BuildCache, &provision.Cache{}),
+		Probe: q.needsProbe() || q.CountSyncs, Machine: q.Machine, NewContainers: q.NewContainers,
+	}
+	q.announceDifferences(n, request.UsesImages(ctx))
+	return provision.Open(ctx, request)
 }
 
 // needsProbe reports whether the machine must be probed, because a fault would be dropped if the

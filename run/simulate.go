@@ -19,9 +19,11 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
 	"github.com/raftcheck/raftcheck/harness/cluster/simulated"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
@@ -33,8 +35,9 @@ import (
 // On the runtime sim, [Record] runs as the first process of a simulation. Its whole input is the
 // order, so the same order gives the same run.
 
-// The hidden commands of this program that call [simulation.Serve] and [Env.RecordInside].
-const TracerCommand, RecorderCommand = "tracer", "recorder"
+// The hidden commands of this program that call [simulation.Serve], [Env.RecordInside] and
+// [HostSimulation].
+const TracerCommand, RecorderCommand, HostCommand = "tracer", "recorder", "simulator"
 
 // The signals with which the recorder learns of an interrupt, and of the end of a budget.
 const interruptSignal, budgetSignal = syscall.SIGINT, syscall.SIGALRM
@@ -69,6 +72,27 @@ type recorderInput struct {
 	Order json.RawMessage
 	// Secrets is [config.Config.Secrets], since the recorder has another environment.
 	Secrets map[string]string
+	// Images and Compose may have secrets too. They are nil for programs of this machine.
+	Images  *simulated.Images `json:",omitempty"`
+	Compose *deploy.Cluster   `json:",omitempty"`
+}
+
+// withoutPaths returns the services of a Compose file without the paths of the user's checkout.
+// images identify the builds instead. d may be nil.
+func withoutPaths(d *deploy.Cluster, images *simulated.Images) *deploy.Cluster {
+	if d == nil {
+		return nil
+	}
+	c := *d
+	c.Nodes, c.Others, c.Notes = slices.Clone(d.Nodes), slices.Clone(d.Others), nil
+	for _, all := range [][]deploy.Service{c.Nodes, c.Others} {
+		for i, s := range all {
+			if all[i].Copies, all[i].SecretCopies = nil, nil; s.Build != nil {
+				all[i].Build = &deploy.Build{Target: images.Others[s.Name].ID}
+			}
+		}
+	}
+	return &c
 }
 
 // ownPlan stands in the settings of a simulated run for the plan file in its own directory.
@@ -92,10 +116,10 @@ func (o Order) timeless() Order {
 // recordInSimulation is [Record] for the runtime sim. If q repeats a saved run, only the directory
 // and the programs of the order are used.
 func (q Request) recordInSimulation(
-	ctx context.Context, o Order, _ *provision.Machine, events Watch,
+	ctx context.Context, o Order, m *provision.Machine, events Watch,
 ) {
 	ending := Ending{Err: saveError(errors.New("the recording of the run did not come to its end"))}
-	res, err := simulate(ctx, o, q.Repeats, func(e Event) {
+	res, err := simulate(ctx, o, m, q.Repeats, func(e Event) {
 		if e.Ending != nil { // the directory is not ready before the simulation has ended
 			ending = *e.Ending
 		} else {
@@ -115,9 +139,9 @@ func (q Request) recordInSimulation(
 	events.send(Event{Ending: &ending})
 }
 
-// simulate runs the recorder in a simulation. saved may be nil.
+// simulate runs the recorder in a simulation. m and saved may be nil.
 func simulate(
-	ctx context.Context, o Order, saved *Simulation, events Watch,
+	ctx context.Context, o Order, m *provision.Machine, saved *Simulation, events Watch,
 ) (res simulation.Result, err error) {
 	cfg, err := o.simulationConfig(saved)
 	if err != nil {
@@ -142,7 +166,27 @@ func simulate(
 			events(e)
 		}
 	})
-	return simulation.Run([]string{"raftcheck", TracerCommand}, cfg, output, interrupt)
+	if o.Nodes.Simulated == nil {
+		return simulation.Run([]string{"raftcheck", TracerCommand}, cfg, output, interrupt)
+	}
+	if m == nil {
+		m = provision.NewMachine(func(string) {})
+		defer func() { err = errors.Join(err, m.Close(ctx)) }()
+	}
+	container, err := m.Simulator(ctx, o.Nodes, HostCommand)
+	if err != nil {
+		return res, err
+	}
+	err = container.Serve(ctx, func(host io.ReadWriter) (err error) {
+		res, err = simulation.RunOn(host, cfg, output, interrupt)
+		return err
+	})
+	return res, err
+}
+
+// HostSimulation serves one simulation in the container of [provision.Machine.Simulator].
+func HostSimulation(stdin io.Reader, stdout io.Writer) error {
+	return simulation.Host([]string{"raftcheck", TracerCommand}, docker.SimulatorDir, stdin, stdout)
 }
 
 // simulationConfig describes the simulation of the order, or else of a saved run.
@@ -157,7 +201,8 @@ func (o Order) simulationConfig(saved *Simulation) (cfg simulation.Config, err e
 	if err := json.Unmarshal(saved.Order, &inside); err != nil {
 		return cfg, err
 	}
-	input := recorderInput{Order: saved.Order, Secrets: map[string]string{}}
+	input := recorderInput{Order: saved.Order, Secrets: map[string]string{}, Images: o.Nodes.Simulated,
+		Compose: withoutPaths(deploy.Of(o.System), o.Nodes.Simulated)}
 	for name, value := range o.Config.Secrets {
 		input.Secrets[name] = string(value)
 	}
@@ -168,6 +213,9 @@ func (o Order) simulationConfig(saved *Simulation) (cfg simulation.Config, err e
 			Argv:      []string{"raftcheck", RecorderCommand},
 			Env:       append(sandbox.HelperEnvironment("recorder"), "TZ=UTC", "TMPDIR=/dev/shm"),
 			DirInside: path.Join(sandbox.Dir, path.Base(inside.Dir))}}
+	if input.Images != nil {
+		cfg.ImagesDir, cfg.Programs, cfg.Main.Program = docker.SimulatorDir, nil, provision.ToolPath
+	}
 	if cfg.Main.Dir, err = filepath.Abs(o.Dir); err == nil {
 		cfg.Main.Input, err = json.Marshal(input)
 	}
@@ -182,11 +230,15 @@ func (e Env) RecordInside(ctx context.Context, stdout io.Writer) error {
 	if err := json.NewDecoder(e.Stdin).Decode(&input); err != nil {
 		return err
 	}
+	e.Catalog = e.Catalog.WithDeployment(input.Compose)
 	o, err := e.readOrder(input.Order, input.Secrets)
+	if err == nil { // in a container, the directory of the run begins empty
+		err = os.MkdirAll(filepath.Join(o.Dir, store.NodesDir), 0o755)
+	}
 	if err != nil {
 		return err
 	}
-	o.saved = input.Order
+	o.saved, o.Nodes.Simulated = input.Order, input.Images
 	ctx, cancel := context.WithCancelCause(ctx) // an interrupt ends it as in any command
 	defer cancel(nil)
 	budget := make(chan os.Signal, 1)

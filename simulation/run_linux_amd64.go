@@ -51,15 +51,7 @@ func Run(
 	}
 	done := make(chan struct{})
 	defer close(done)
-	go func() { // if a write fails, the tracer has ended, and says why
-		input := json.NewEncoder(stdin)
-		_ = input.Encode(cfg)
-		select {
-		case signal := <-interrupt:
-			_ = input.Encode(signal)
-		case <-done:
-		}
-	}()
+	go sendInput(stdin, cfg, interrupt, done)
 	err = errors.Join(json.NewDecoder(results).Decode(&res), cmd.Wait())
 	res.CPU = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	switch {
@@ -75,18 +67,11 @@ func Run(
 
 // Serve is the main function of the tracer. The process must exit when it returns.
 func Serve() error {
-	input := json.NewDecoder(os.Stdin)
-	var cfg Config
-	if err := input.Decode(&cfg); err != nil {
-		return fmt.Errorf("read the description of a simulation: %w", err)
-	}
 	var interrupt atomic.Int32
-	go func() {
-		var signal int32
-		if input.Decode(&signal) == nil {
-			interrupt.Store(signal)
-		}
-	}()
+	cfg, err := readInput(os.Stdin, func(s syscall.Signal) { interrupt.Store(int32(s)) }, func() {})
+	if err != nil {
+		return err
+	}
 	syscall.CloseOnExec(resultFD)
 	res := tracer.Run(cfg, &interrupt, os.Stdout, os.Stderr)
 	return json.NewEncoder(os.NewFile(resultFD, "result")).Encode(res)

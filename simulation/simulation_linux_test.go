@@ -160,9 +160,10 @@ func TestSignalsAndChildrenWorkAsInAShell(t *testing.T) {
 		flock $TMPDIR/lock sh -c 'sleep 7; echo first' & sleep 1; flock $TMPDIR/lock echo second
 		unshare --user sh -c 'test -O $TMPDIR/lock && id -u'
 		sleep 9 & sleep 0.1; grep -q "(sleep) S $$ " /proc/$!/stat && kill $! && echo seen
+		test -w /proc/sys/vm/swappiness || echo protected >/dev/stdout
 		touch /usr/x 2>/dev/null || echo read-only`
 	const want = "trapped\ninterrupted 138\nkilled 137\ntimeout 124\n" +
-		"3000000\ny\nfirst\nsecond\n65534\nseen\nread-only\n"
+		"3000000\ny\nfirst\nsecond\n65534\nseen\nprotected\nread-only\n"
 	if simtest.IsInside() {
 		if got := string(must(exec.Command("sh", "-c", script).Output())); got != want {
 			t.Errorf("got\n%swant\n%s", got, want)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/timing"
 	"github.com/raftcheck/raftcheck/internal/testkit/sqltest"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
@@ -99,6 +100,38 @@ func TestACrashForLackOfASimulatedFileIsNoFinding(t *testing.T) {
 		if code != r.code || !strings.Contains(stdout+stderr, r.want) {
 			t.Errorf("%s: exit code %d, want %d and %q", r.build, code, r.code, r.want)
 		}
+	}
+}
+
+// The colleague has another checkout of the project.
+func TestAComposeFileIsSimulatedAndReplayedExactly(t *testing.T) {
+	testenv.NeedDocker(t, docker.Connect)
+	testenv.SkipUnlessLong(t)
+	t.Parallel()
+	checkOut := func() command {
+		c := inNewDirectory(t)
+		system, dir := copyCompose(t)
+		c.dir, c.env = dir, append(c.env, "COMPOSE_PROJECT_NAME=store")
+		addFile(t, filepath.Join(dir, "more.yml"), moreServices)
+		addFile(t, system, strings.Replace(readFile(t, system), "file: ../docker-compose.yml",
+			"file: [../docker-compose.yml, ../more.yml]", 1))
+		return c
+	}
+	c, colleague := checkOut(), checkOut()
+	if code, _, _ := c.run(t, "test", "--runtime=sim", "--system=examples/compose.yaml", "--seed=1",
+		"--workload=register", "--faults=kill,membership-add", "--rate=20",
+		"--time-limit=6s"); code != exit.Valid {
+		t.Fatalf("exit code %d, want %d", code, exit.Valid)
+	}
+	if readFile(t, c.dir, "store/latest/nodes/job.service.log") == "" {
+		t.Error("the log of the job is empty")
+	}
+	addFile(t, filepath.Join(colleague.dir, "history.jsonl"),
+		readFile(t, c.dir, "store/latest/history.jsonl"))
+	code, stdout, _ := colleague.run(t, "replay", "history.jsonl", "--trust",
+		"--system=examples/compose.yaml")
+	if code != exit.Valid || !strings.Contains(stdout, "the repetition was identical") {
+		t.Errorf("exit code %d, want %d and an identical run", code, exit.Valid)
 	}
 }
 

@@ -15,10 +15,11 @@ var libraries = map[string]string{
 	"harness/cluster/docker": `containerd/errdefs distribution/reference docker/ gofrs/flock
 		magiconair/properties moby/go-archive moby/moby/api/ moby/moby/client testcontainers/
 		google.golang.org/protobuf/encoding/protowire shirou/gopsutil/v4/mem`,
-	"harness/cluster/local": "gofrs/flock vishvananda/",
-	"harness/history":       "klauspost/compress",
-	"importer":              "klauspost/compress itchyny/gojq",
-	"harness/store":         "klauspost/compress gofrs/flock",
+	"harness/cluster/local":   "gofrs/flock vishvananda/",
+	"harness/cluster/sandbox": "moby/sys/user",
+	"harness/history":         "klauspost/compress",
+	"importer":                "klauspost/compress itchyny/gojq",
+	"harness/store":           "klauspost/compress gofrs/flock",
 	"systems/described/internal": `jackc/pgx/v5/pgconn go-sql-driver/mysql bufbuild/protocompile
 		google.golang.org/protobuf/ itchyny/gojq`,
 	"harness/sut":                 "klauspost/compress",
@@ -32,7 +33,7 @@ var libraries = map[string]string{
 	"linearizability":             "anishathalye/porcupine",
 	"nemesis/agent": `google/nftables hanwen/go-fuse vishvananda/ moby/sys/mountinfo
 		shirou/gopsutil/v4/net`,
-	"simulation":        "vishvananda/netlink",
+	"simulation":        "vishvananda/netlink docker/go-units",
 	"report/runreport":  "aymanbagabas/go-udiff/lcs",
 	"triage/confidence": "gonum.org/v1/gonum/mathext",
 }

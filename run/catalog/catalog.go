@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/observe/api"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -23,6 +24,7 @@ type Catalog struct {
 	faults       nemesis.Catalog
 	customFaults []nemesis.Fault // the faults that are not built in
 	namedSystems []namedSystem   // see [Catalog.WithNamed]
+	deployment   *deploy.Cluster // see [Catalog.WithDeployment]
 }
 
 // New returns a catalog with more systems, workloads and faults. The error names each of them that

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/attachspec"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
@@ -122,7 +123,12 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 		}
 	}
 	if fromFile, ok := s.(*described.System); ok && err == nil {
-		if err := fromFile.ReadCompose(context.Background()); err != nil {
+		if c.deployment != nil {
+			err = fromFile.UseCompose(c.deployment)
+		} else {
+			err = fromFile.ReadCompose(context.Background())
+		}
+		if err != nil {
 			return ref, nil, exit.WithHint(err, composeAdvice)
 		}
 		if d := fromFile.Deployment(); d != nil {
@@ -139,6 +145,13 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 		err = countNodesOfKinds(cfg, &ref, s)
 	}
 	return ref, s, err
+}
+
+// WithDeployment returns a catalog that reads no Compose file, and takes d for its content, unless
+// d is nil.
+func (c Catalog) WithDeployment(d *deploy.Cluster) Catalog {
+	c.deployment = d
+	return c
 }
 
 // countNodesOfKinds checks the kinds of a system, if it has any. It sets cfg.Nodes to the number of

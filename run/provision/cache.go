@@ -1,7 +1,6 @@
 package provision
 
 import (
-	"fmt"
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/deploy"
@@ -50,7 +49,12 @@ type buildKey struct {
 func (q Request) keyOf(src sut.Source) buildKey {
 	key := buildKey{runtime: q.Runtime, system: q.System.Name(), source: src}
 	if d := deploy.Of(q.System); d != nil {
-		key.service = fmt.Sprintf("%s %#v", d.Nodes[0].Image, d.Nodes[0].Build)
+		key.service = serviceKey(d.Nodes[0])
 	}
 	return key
+}
+
+// serviceKey is the cache key of the image of a Compose service.
+func serviceKey(s deploy.Service) string {
+	return "service " + digestOf(s.Image, s.Build)
 }

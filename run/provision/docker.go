@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/sut/capability"
+	"github.com/raftcheck/raftcheck/harness/sut/rights"
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/run/cli/exit"
@@ -39,7 +40,7 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 		cfg.ToolImage, err = cached(q.Machine.cache(), "tool image", func() (string, error) {
 			return ToolImage(groupCtx, engine, "")
 		})
-		if err != nil {
+		if err != nil || q.Runtime == rights.Simulated { // which has no agents
 			return err
 		}
 		prober := docker.New(engine, cfg)
@@ -147,12 +148,15 @@ func (q Request) driverImage(
 	})
 }
 
+// ToolPath is the path of this executable in a [ToolImage].
+const ToolPath = "/raftcheck"
+
 // ToolImage returns an image that contains this executable, which also serves as the agent beside
 // each node and as the client driver. from names the base image, or is "" for none. The image is
 // built if it does not exist.
 func ToolImage(ctx context.Context, e *docker.Engine, from string) (string, error) {
 	return imageOfSelf(ctx, e, "./cmd/raftcheck",
-		docker.ImageSpec{Name: "raftcheck-tools", Program: "raftcheck", Label: "tools", From: from})
+		docker.ImageSpec{Name: "raftcheck-tools", Program: ToolPath[1:], Label: "tools", From: from})
 }
 
 // imageOfSelf returns an image with this program. If the engine has another operating system or CPU

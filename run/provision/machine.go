@@ -2,6 +2,7 @@ package provision
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
 	"time"
@@ -18,14 +19,21 @@ type Machine struct {
 	factCache Cache
 	pool      *docker.Pool
 	started   sync.Map // the set of the results of [startKey]
+	// simulators is the set of the containers that [Machine.Simulator] has started.
+	simulators sync.Map
 }
 
 // NewMachine returns a Machine that has not been examined yet. It calls notify with a sentence if
 // containers cannot be reused.
 func NewMachine(notify func(text string)) *Machine { return &Machine{pool: docker.NewPool(notify)} }
 
-// Close removes the containers of the pool.
-func (m *Machine) Close(ctx context.Context) error { return m.pool.Close(ctx) }
+// Close removes all containers.
+func (m *Machine) Close(ctx context.Context) (err error) {
+	for s := range m.simulators.Range {
+		err = errors.Join(err, s.(*docker.Simulator).Close(ctx))
+	}
+	return errors.Join(err, m.pool.Close(ctx))
+}
 
 // PoolSize is [docker.Pool.Size].
 func (m *Machine) PoolSize() (clusters int, cost time.Duration) {

@@ -78,10 +78,10 @@ func (q Request) buildNode(
 	ctx context.Context, builder nodeBuilder, src sut.Source,
 ) (string, error) {
 	switch {
-	case src.Image != "":
+	case src.Image != "" && !IsProgram(src.Image, q.Runtime):
 		return builder.HaveImage(ctx, src.Image)
-	case src.Binary != "":
-		return builder.BuildNodeImage(ctx, src.Binary)
+	case src.Image != "" || src.Binary != "":
+		return builder.BuildNodeImage(ctx, cmp.Or(src.Image, src.Binary))
 	case src.Dockerfile != "":
 		q.Progressf("building the node from %s", src.Dockerfile)
 		return builder.BuildDockerfile(ctx, src.Dockerfile)
@@ -207,7 +207,7 @@ func Compile(ctx context.Context, runtime, mainPackage, overlay string) (string,
 // FindBuild identifies the build that is now in an executable, or in an image that the engine has.
 func FindBuild(ctx context.Context, src sut.Source, runtime string) (b history.Build, err error) {
 	switch {
-	case src.Binary != "" || rights.On(runtime).HostPrograms:
+	case src.Binary != "" || IsProgram(src.Image, runtime):
 		return localBuilder{}.BuildOf(ctx, cmp.Or(src.Binary, src.Image))
 	case runtime == "fake": // which has no images
 		return history.ImageBuild(src.Image, ""), nil

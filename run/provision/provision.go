@@ -67,6 +67,8 @@ type Ready struct {
 	Builds []history.Build
 	// Recorder is the build of raftcheck that records a simulated run.
 	Recorder history.Build `json:",omitzero"`
+	// Simulated is nil unless a simulation runs images. It is not saved, since they may have secrets.
+	Simulated *simulated.Images `json:"-"`
 	// Engine names the Docker version or the local runtime, for reports.
 	Engine string
 	// RemoteCPUs is the number of CPUs of an engine on another machine, and otherwise 0.
@@ -96,7 +98,7 @@ func (r *Ready) Connect(
 	case "local":
 		return local.New(LocalConfig(log)), func() {}, nil
 	case rights.Simulated:
-		return simulated.Runtime{}, func() {}, nil
+		return simulated.Runtime{Images: r.Simulated}, func() {}, nil
 	}
 	return r.connectDocker(ctx, m, log)
 }
@@ -113,14 +115,14 @@ func (q Request) open(ctx context.Context, goos string) (*Ready, error) {
 		return nil, err
 	}
 	switch {
+	case q.Runtime == rights.Simulated:
+		return q.openSimulated(ctx)
 	case !rights.On(q.Runtime).HostPrograms:
 		return q.openDocker(ctx)
 	case deploy.Of(q.System) != nil:
 		return nil, exit.WithHint(
 			errors.New("a Compose file needs Docker, but the runtime is "+q.Runtime),
 			"raftcheck doctor says whether a Docker engine responds")
-	case q.Runtime == rights.Simulated:
-		return q.openSimulated(ctx)
 	}
 	return q.openLocal(ctx)
 }
@@ -171,10 +173,22 @@ func ResolveBuild(build, runtime string) (sut.Source, error) {
 		return sut.Source{Binary: build}, nil
 	case err == nil:
 		return sut.Source{}, errors.New("want an executable or an image, not a directory")
-	case strings.HasPrefix(build, ".") || filepath.IsAbs(build) || rights.On(runtime).HostPrograms:
-		return sut.Source{}, err // no image has such a name
+	case isPath(build) || IsProgram(build, runtime):
+		return sut.Source{}, err
 	}
 	return sut.Source{Image: build}, nil
+}
+
+// IsProgram reports whether a runtime takes the name of an image for the path of a program.
+func IsProgram(image, runtime string) bool {
+	r := rights.On(runtime)
+	return r.HostPrograms && (!r.Images || isPath(image))
+}
+
+// isPath reports whether a regular file has a name, or no image can have it.
+func isPath(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().IsRegular() || strings.HasPrefix(name, ".") || filepath.IsAbs(name)
 }
 
 // source returns where the nodes of the request come from, see [SourceOf].
@@ -207,27 +221,28 @@ func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 	if err != nil {
 		q.Log.Warn("could not remove all leftovers of dead runs", "error", err)
 	}
-	rt := local.New(LocalConfig(q.Log))
-	r, err := q.preparePrograms(ctx, rt.Check)
+	if err := q.checkNamespaces(ctx); err != nil {
+		return nil, err
+	}
+	r, err := q.preparePrograms(ctx)
 	if err != nil {
 		return nil, err
 	}
-	r.Engine, r.Capabilities = "Linux namespaces", q.probe(ctx, rt)
+	r.Engine, r.Capabilities = "Linux namespaces", q.probe(ctx, local.New(LocalConfig(q.Log)))
 	return r, nil
 }
 
-// preparePrograms prepares nodes that are programs of this machine. check is called once before the
-// builds, and returns an error if clusters cannot be created here.
-func (q Request) preparePrograms(
-	ctx context.Context, check func(context.Context) error,
-) (*Ready, error) {
+// checkNamespaces returns an error if this process cannot create clusters without Docker.
+func (q Request) checkNamespaces(ctx context.Context) error {
+	_, err := cached(q.BuildCache, "namespaces",
+		func() (bool, error) { return true, local.New(LocalConfig(q.Log)).Check(ctx) })
+	return err
+}
+
+// preparePrograms prepares nodes that are programs of this machine.
+func (q Request) preparePrograms(ctx context.Context) (*Ready, error) {
 	key := [2]buildKey{q.keyOf(q.source()), q.keyOf(sut.Source{Binary: q.UpgradeBuild})}
-	r, err := cached(q.BuildCache, key, func() (*Ready, error) {
-		if err := check(ctx); err != nil {
-			return nil, err
-		}
-		return q.prepare(ctx, localBuilder{})
-	})
+	r, err := cached(q.BuildCache, key, func() (*Ready, error) { return q.prepare(ctx, localBuilder{}) })
 	if err != nil {
 		return nil, err
 	}

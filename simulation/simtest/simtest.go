@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -18,11 +19,19 @@ import (
 // The values of os.Args[0] in the tracer, and in the first process.
 const tracerName, insideName = "tracer", "inside"
 
-// Main is the TestMain of a package that calls [Run].
+// Main is the TestMain of a package that calls [Run]. With the argument "simulator", the program
+// calls [simulation.Host].
 func Main(m *testing.M) {
-	if os.Args[0] != tracerName {
+	var err error
+	switch {
+	case os.Args[0] == tracerName:
+		err = simulation.Serve()
+	case slices.Equal(os.Args[1:], []string{"simulator"}):
+		err = simulation.Host([]string{tracerName}, "/dev/shm", os.Stdin, os.Stdout)
+	default:
 		m.Run()
-	} else if err := simulation.Serve(); err != nil {
+	}
+	if err != nil {
 		panic(err)
 	}
 }
@@ -30,7 +39,7 @@ func Main(m *testing.M) {
 // IsInside reports whether this process is the first of a simulation.
 func IsInside() bool { return os.Args[0] == insideName }
 
-// Config returns a simulation in which the test t runs again. It skips t if there can be none.
+// Config returns a simulation in which the top-level test of t runs again. It skips t if there can be none.
 func Config(t *testing.T, seed uint64) simulation.Config {
 	t.Helper()
 	if info, _ := debug.ReadBuildInfo(); slices.Contains(info.Settings,
@@ -44,10 +53,16 @@ func Config(t *testing.T, seed uint64) simulation.Config {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return ConfigFor(t, program, seed)
+}
+
+// ConfigFor is [Config] for another build of the test's program. It never skips t.
+func ConfigFor(t *testing.T, program string, seed uint64) simulation.Config {
+	name, _, _ := strings.Cut(t.Name(), "/")
 	return simulation.Config{Seed: seed, Start: time.Unix(2e9, 0), Subnet: sandbox.Subnet(),
 		Addr: simulated.ClientAddr(), MaxSpin: time.Minute,
 		Main: simulation.Main{Program: program, Dir: t.TempDir(), DirInside: sandbox.Dir + "/test",
-			Argv: []string{insideName, "-test.v", fmt.Sprintf("-test.run=^%s$", t.Name())},
+			Argv: []string{insideName, "-test.v", fmt.Sprintf("-test.run=^%s$", name)},
 			Env:  append(sandbox.HelperEnvironment("test"), "TMPDIR=/dev/shm")}}
 }
 

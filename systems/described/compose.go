@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/deploy"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/systems/compose"
 	"github.com/raftcheck/raftcheck/systems/compose/infer"
 	"github.com/raftcheck/raftcheck/systems/described/internal/sysfile"
@@ -37,14 +38,25 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 	if req.Kinds, err = s.layout.composeKinds(); err != nil {
 		return err
 	}
-	if s.layout.deployment, err = compose.Read(ctx, req); err != nil {
+	d, err := compose.Read(ctx, req)
+	if err != nil {
 		return c.From.Wrong(err)
 	}
-	d := s.layout.deployment
 	if infersNodes {
 		d.Notes = slices.Insert(d.Notes, 0, "the nodes are "+strings.Join(c.Nodes, ", ")+
 			"; to choose others, set compose.nodes")
 	}
+	return s.UseCompose(d)
+}
+
+// UseCompose takes the place of [System.ReadCompose] if another process has read the file.
+func (s *System) UseCompose(d *deploy.Cluster) error {
+	if c := s.spec.Compose; len(c.Nodes)+len(s.spec.Kinds) == 0 { // they were inferred
+		for _, n := range d.Nodes {
+			c.Nodes = collect.AppendUnique(c.Nodes, n.Origin)
+		}
+	}
+	s.layout.deployment = d
 	s.layout.aliases, s.layout.hosts, s.layout.counts = d.NodeAliases(), d.NodeNames(), d.Counts
 	return s.checkNodes()
 }

@@ -43,8 +43,8 @@ func doctorCmd() *cobra.Command {
 			"decide. A page has all responses and tables. The exit code reflects the verdict of this\n" +
 			"short run. It is 1 if a request or a fault has broken the cluster, and 2 if the setup\n" +
 			"has a problem.\n\n" +
-			"If the store is a binary, also make one run twice on the runtime sim, and say whether\n" +
-			"the store can be simulated. With --runtime sim, do only that.",
+			"If raftcheck starts the nodes, also make one run twice on the runtime sim, and say\n" +
+			"whether the store can be simulated. With --runtime sim, do only that.",
 		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml --write",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			createsNodes := catalog.RightsOf(testOpts.cfg.System).CreatesNodes
@@ -119,8 +119,7 @@ func trySystem(cmd *cobra.Command, opts *testOptions, flags *pflag.FlagSet) erro
 		return simulate()
 	}
 	err = probeSystem(cmd, q, opts.cfg, searchCfg, summaryOf(c, system))
-	isBinary := q.Config.Binary != "" || q.Rights().HostPrograms
-	if code, _ := exit.CodeOf(err); code == exit.Valid && isBinary {
+	if code, _ := exit.CodeOf(err); code == exit.Valid && q.Rights().CreatesNodes && !q.InMemory() {
 		// The setup is right even if the store cannot be simulated.
 		if err := simulate(); cmd.Context().Err() != nil {
 			return err

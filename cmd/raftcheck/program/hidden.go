@@ -51,6 +51,8 @@ func hiddenCmds() []*cobra.Command {
 		hidden("agent", "inject faults into a node (started by raftcheck)", noArgs, runAgent),
 		hidden(run.TracerCommand, "carry out a simulation (started by raftcheck)", noArgs,
 			func(*cobra.Command, []string) error { return simulation.Serve() }),
+		hidden(run.HostCommand, "serve a simulation in a container (started by raftcheck)", noArgs,
+			func(*cobra.Command, []string) error { return run.HostSimulation(os.Stdin, os.Stdout) }),
 		hidden(run.RecorderCommand, "record a simulated run (started by raftcheck)", noArgs,
 			func(cmd *cobra.Command, _ []string) error {
 				debug.SetGCPercent(driverGCPercent)

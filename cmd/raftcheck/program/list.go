@@ -56,7 +56,7 @@ func allItems(c catalog.Catalog) []listItem {
 		listItem{Kind: "runtime", Name: "local",
 			Doc: "Linux namespaces, without Docker; the default if no Docker engine responds"},
 		listItem{Kind: "runtime", Name: rights.Simulated,
-			Doc: "like local, but in virtual time, so that a run repeats exactly"},
+			Doc: "programs or images in virtual time, so that a run repeats exactly"},
 		listItem{Kind: "runtime", Name: attachspec.Runtime,
 			Doc: "a cluster that is already running; the key attach in a system file selects it"},
 		listItem{Kind: "runtime", Name: "fake",

@@ -7,6 +7,7 @@ import (
 	"io"
 	"sync"
 
+	"github.com/docker/docker/api/types"
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
 
@@ -39,6 +40,10 @@ func (e *Engine) attach(ctx context.Context, id string) (*attachment, error) {
 		}
 		return nil, fmt.Errorf("attach to container %.12s: %w", id, err)
 	}
+	return attachmentOf(hijacked), nil
+}
+
+func attachmentOf(hijacked types.HijackedResponse) *attachment {
 	r, w := io.Pipe()
 	a := &attachment{detach: hijacked.Close, in: hijacked.Conn, out: r, done: make(chan struct{})}
 	go func() {
@@ -46,7 +51,7 @@ func (e *Engine) attach(ctx context.Context, id string) (*attachment, error) {
 		_, err := stdcopy.StdCopy(w, &a.stderr, hijacked.Reader)
 		w.CloseWithError(err)
 	}()
-	return a, nil
+	return a
 }
 
 // startContainer starts a container that testcontainers does not manage.

@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
+	"github.com/raftcheck/raftcheck/simulation/simtest"
 )
 
 // TestMain lets the test binary run as a harness that will be killed, as its reaper, and as the
@@ -49,7 +50,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	os.Exit(m.Run())
+	simtest.Main(m)
 }
 
 // harnessToBeKilled starts a cluster, prints the PID of the reaper (0 if it is a container), and

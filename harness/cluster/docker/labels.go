@@ -19,8 +19,8 @@ const (
 	LabelRun = "io.raftcheck.run"
 	// LabelNode is the node, if the object belongs to one.
 	LabelNode = "io.raftcheck.node"
-	// LabelRole is "agent", "node", "service", "driver", "copy" (a container that fills a volume),
-	// "guardian" (the reaper), "network" or "volume".
+	// LabelRole is "agent", "node", "service", "driver", "copy" (a container that fills a volume,
+	// or from which an image is read), "simulator", "guardian" (the reaper), "network" or "volume".
 	LabelRole = "io.raftcheck.role"
 	// LabelOwner is the process that created it, <host>:<pid>:<start time of the pid>.
 	LabelOwner = "io.raftcheck.owner"

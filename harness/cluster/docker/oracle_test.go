@@ -3,8 +3,10 @@ package docker
 import (
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -22,10 +24,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/cluster/simulated"
 	"github.com/raftcheck/raftcheck/harness/deploy"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
+	"github.com/raftcheck/raftcheck/simulation"
+	"github.com/raftcheck/raftcheck/simulation/simtest"
 	"github.com/raftcheck/raftcheck/systems/compose"
 )
 
@@ -125,7 +130,7 @@ func reportsOf(t *testing.T, e *Engine, ids []string) []reports {
 }
 
 // mustReport starts a cluster of witnesses, and compares their reports with want.
-func mustReport(t *testing.T, rt *Runtime, spec cluster.Spec, want []reports) {
+func mustReport(t *testing.T, rt cluster.Runtime, spec cluster.Spec, want []reports) {
 	t.Helper()
 	ctx := t.Context()
 	spec.Run, spec.Nodes, spec.LogDir = newRun(t)+strings.Repeat("-long", 10), len(want), t.TempDir()
@@ -175,13 +180,77 @@ func mustCutOff(t *testing.T, h cluster.Host, service sut.NodeID) {
 	must(t, h.Cut(ctx, nil))
 }
 
+// oracle has what the witnesses have seen under Compose.
+type oracle struct {
+	Image           string
+	Images          *simulated.Images
+	Cluster         *deploy.Cluster
+	Composed, Plain []reports
+}
+
+func (o oracle) compare(t *testing.T, rt cluster.Runtime, withDisk bool) {
+	spec := cluster.Spec{Image: o.Image, System: composed{cluster: o.Cluster}, Disk: withDisk}
+	mustReport(t, rt, spec, o.Composed)
+	spec.System = litterer{command: sut.Command{Args: []string{"plain"}, DataDir: "/m/data"}}
+	mustReport(t, rt, spec, o.Plain)
+}
+
+// compareInSimulation runs the test again, as the first process of a simulation in a [Simulator].
+func (o oracle) compareInSimulation(t *testing.T, e *Engine) {
+	if err := simulation.Check(); err != nil {
+		t.Skip(err)
+	}
+	ctx, cfg := t.Context(), simtest.ConfigFor(t, filepath.Join(t.TempDir(), "tools"), 1)
+	// This program may have the race detector, which is useless in a simulation.
+	build := exec.CommandContext(ctx, "go", "test", "-c", "-vet=off", "-o", cfg.Main.Program)
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build: %v\n%s", err, out)
+	}
+	tools, err := e.BuildImage(ctx, ImageSpec{Name: "raftcheck-test-tools", Binary: cfg.Main.Program,
+		Program: "tools", Label: "test-tools"})
+	must(t, err)
+	s, err := New(e, Config{ToolImage: tools}).StartSimulator(ctx, "simulator")
+	must(t, err)
+	defer func() {
+		must(t, s.Close(ctx))
+		mustBeLeft(t, e, s.run, 0)
+	}()
+	image, err := e.Inspect(ctx, o.Image)
+	must(t, errors.Join(err, s.Load(ctx, image.ID)))
+	o.Images = &simulated.Images{Build: image}
+	for _, all := range [][]reports{o.Composed, o.Plain} {
+		for i := range all {
+			for start, lines := range all[i] {
+				all[i][start] = slices.DeleteFunc(lines,
+					func(line string) bool { return strings.HasPrefix(line, "sees in /proc") })
+			}
+		}
+	}
+	cfg.ImagesDir, cfg.Main.Program = SimulatorDir, "/tools"
+	cfg.Main.Input, err = json.Marshal(o)
+	must(t, err)
+	var output strings.Builder
+	if err := s.Serve(ctx, func(host io.ReadWriter) error {
+		_, err := simulation.RunOn(host, cfg, &output, nil)
+		return err
+	}); err != nil {
+		t.Errorf("%v\n%s", err, strings.ReplaceAll(output.String(), "--- ", ""))
+	}
+}
+
 // TestContainersAreAsComposeStartsThem compares what a program sees under Compose and as a node.
 // docs/reference/RUNTIMES.md lists the differences, which testdata/witness does not look at.
 func TestContainersAreAsComposeStartsThem(t *testing.T) {
+	if simtest.IsInside() {
+		var o oracle
+		must(t, json.NewDecoder(os.Stdin).Decode(&o))
+		o.compare(t, simulated.Runtime{Images: o.Images}, false)
+		return
+	}
 	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	e, ctx, dir, ownDir := testEngine(t), t.Context(), t.TempDir(), t.TempDir()
-	oracle, name := composeIn(t, dir), "oracle"+strings.ToLower(rand.Text()[:8])
+	runCompose, name := composeIn(t, dir), "oracle"+strings.ToLower(rand.Text()[:8])
 	writeProject(t, dir, name)
 	writeProject(t, ownDir, name)
 	d, err := compose.Read(ctx, compose.Request{
@@ -191,10 +260,10 @@ func TestContainersAreAsComposeStartsThem(t *testing.T) {
 	image, err := e.BuildContext(ctx, *d.Nodes[0].Build)
 	must(t, err)
 
-	t.Cleanup(func() { oracle("down", "--volumes", "--rmi", "all", "--timeout", "0") })
-	oracle("build")
-	oracle("up", "--detach")
-	ids := strings.Fields(oracle("ps", "-q", "store") + oracle("ps", "-q", "gateway"))
+	t.Cleanup(func() { runCompose("down", "--volumes", "--rmi", "all", "--timeout", "0") })
+	runCompose("build")
+	runCompose("up", "--detach")
+	ids := strings.Fields(runCompose("ps", "-q", "store") + runCompose("ps", "-q", "gateway"))
 	for _, id := range ids {
 		info, err := e.cli.ContainerInspect(ctx, id)
 		must(t, err)
@@ -202,21 +271,16 @@ func TestContainersAreAsComposeStartsThem(t *testing.T) {
 			t.Errorf("no node has the name of the container %s", info.Name)
 		}
 	}
-	wantComposed := reportsOf(t, e, ids)
-	wantPlain := reportsOf(t, e, strings.Fields(oracle("ps", "-q", plainServiceName)))
-	compare := func(t *testing.T, rt *Runtime, withDisk bool) {
-		spec := cluster.Spec{Image: image, System: composed{cluster: d}, Disk: withDisk}
-		mustReport(t, rt, spec, wantComposed)
-		spec.System = litterer{command: sut.Command{Args: []string{"plain"}, DataDir: "/m/data"}}
-		mustReport(t, rt, spec, wantPlain)
-	}
-	compare(t, testRuntime(t, e, testImage(t, e)), false)
+	o := oracle{Image: image, Cluster: d, Composed: reportsOf(t, e, ids),
+		Plain: reportsOf(t, e, strings.Fields(runCompose("ps", "-q", plainServiceName)))}
+	o.compare(t, testRuntime(t, e, testImage(t, e)), false)
 	t.Run("pooled", func(t *testing.T) {
 		rt, _ := pooledRuntime(t, e)
 		rt.cfg.Pool.notify = func(text string) { t.Log(text) } // it cannot undo the job's write
-		compare(t, rt, false)
-		compare(t, rt, true)
+		o.compare(t, rt, false)
+		o.compare(t, rt, true)
 	})
+	t.Run("simulated", func(t *testing.T) { o.compareInSimulation(t, e) })
 	if text, _ := os.ReadFile(ownDir + "/shared/file"); string(text) != "before the job\n" {
 		t.Errorf("a run changed a file of the user to %q", text)
 	}

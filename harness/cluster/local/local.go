@@ -69,20 +69,28 @@ func (e *Error) Unwrap() error { return e.Err }
 // Hint returns the advice.
 func (e *Error) Hint() string { return e.Advice }
 
-// CheckSpec returns an error if a cluster cannot run in sandboxes.
+// CheckSpec returns an error if a cluster cannot run programs of this machine in sandboxes.
 func CheckSpec(spec cluster.Spec) error {
-	if err := pod.Validate(spec); err != nil {
+	if err := CheckNamespaces(spec); err != nil {
 		return err
-	}
-	if spec.Keep {
-		return &Error{Problem: "a local cluster cannot be kept: it stops when raftcheck exits",
-			Advice: "leave out --keep, or use --runtime docker"}
 	}
 	example := sut.Node{ID: "n1", Addr: hostAddr(pod.FirstNode)}
 	cmd := spec.System.Command(example, []sut.Node{example})
 	if cmd.User != "" || cmd.Unconfined || len(cmd.Writable) > 0 {
 		return &Error{Problem: "the system uses node settings that work only in containers",
 			Advice: "use --runtime docker, or remove node.user, node.writable and node.unconfined"}
+	}
+	return nil
+}
+
+// CheckNamespaces returns an error if a cluster cannot run in namespaces that raftcheck holds.
+func CheckNamespaces(spec cluster.Spec) error {
+	if err := pod.Validate(spec); err != nil {
+		return err
+	}
+	if spec.Keep {
+		return &Error{Problem: "a local cluster cannot be kept: it stops when raftcheck exits",
+			Advice: "leave out --keep, or use --runtime docker"}
 	}
 	if !pod.IsClosed(spec) {
 		return &Error{Problem: "nodes in namespaces cannot reach other hosts",

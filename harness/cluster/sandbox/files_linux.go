@@ -59,9 +59,10 @@ func (p Process) mountFiles() error {
 		}
 		source := filepath.Join(diskDir, filesName, path)
 		var err error
-		if exists(path) {
-			err = bind(source, path)
-		} else if err = makeWritable(filepath.Dir(path)); err == nil {
+		if !exists(path) {
+			err = makeWritable(filepath.Dir(path))
+		}
+		if err == nil {
 			err = bindFile(source, path)
 		}
 		if err != nil {

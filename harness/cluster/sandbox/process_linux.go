@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -19,18 +20,18 @@ func (p Process) Enter(data string) (program, workDir string, err error) {
 	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
 		return "", "", fmt.Errorf("copy the mount namespace: %w", err)
 	}
-	if err := p.mountFiles(); err != nil {
+	if err := errors.Join(protectKernel(), p.mountFiles()); err != nil {
 		return "", "", err
 	}
 	workDir = cmp.Or(p.WorkDir, "/")
 	if err := mountData(p.DataDir, data, workDir); err != nil {
 		return "", "", err
 	}
-	return p.lookPath(), workDir, nil
+	return p.LookPath(), workDir, nil
 }
 
-// lookPath resolves the program in the PATH of the process, among the files that this thread sees.
-func (p Process) lookPath() string {
+// LookPath resolves the program in the PATH of the process, among the files that this thread sees.
+func (p Process) LookPath() string {
 	for _, variable := range p.Env {
 		if dirs, ok := strings.CutPrefix(variable, "PATH="); ok && !strings.Contains(p.Program, "/") {
 			for _, dir := range filepath.SplitList(dirs) {

@@ -183,11 +183,11 @@ func makeReadOnly(target string) error {
 
 // bindFile creates target as a mount point, and mounts file on it.
 func bindFile(file, target string) error {
-	f, err := os.OpenFile(target, os.O_CREATE|os.O_WRONLY, 0o755)
-	if err != nil {
-		return err
+	if !exists(target) {
+		if err := os.WriteFile(target, nil, 0o755); err != nil {
+			return err
+		}
 	}
-	f.Close()
 	return bind(file, target)
 }
 
@@ -210,7 +210,15 @@ func buildDevices(dev string) error {
 	if err := mountTemporary(filepath.Join(dev, "shm")); err != nil {
 		return err
 	}
-	return os.Symlink("/proc/self/fd", filepath.Join(dev, "fd"))
+	return errors.Join(os.Symlink("/proc/self/fd", dev+"/fd"), os.Symlink("fd/0", dev+"/stdin"),
+		os.Symlink("fd/1", dev+"/stdout"), os.Symlink("fd/2", dev+"/stderr"))
+}
+
+// protectKernel keeps a process from changing the kernel's settings, which the user 0 could do even
+// without privileges.
+func protectKernel() error {
+	return errors.Join(share("/proc/sys", "/proc/sys"),
+		share("/proc/sysrq-trigger", "/proc/sysrq-trigger"))
 }
 
 // MountProc mounts a /proc for this process namespace.

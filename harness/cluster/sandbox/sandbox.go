@@ -69,11 +69,13 @@ func ProgramPath(isNext bool) string {
 // the run.
 func Subnet() netip.Prefix { return netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 83}), 24) }
 
+// DefaultPath is the variable PATH of a process that has no other.
+const DefaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
 // Environment returns the environment of all processes of a run. It includes the run's ID, so that
 // users can see which run a process belongs to.
 func Environment(run string) []string {
-	return []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/",
-		"RAFTCHECK_RUN=" + run}
+	return []string{DefaultPath, "HOME=/", "RAFTCHECK_RUN=" + run}
 }
 
 // SkipProcessScan is an environment variable that makes raftcheck start faster. Without it, a

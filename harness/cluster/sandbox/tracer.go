@@ -3,6 +3,8 @@ package sandbox
 import (
 	"net/netip"
 	"time"
+
+	"github.com/raftcheck/raftcheck/harness/deploy"
 )
 
 // TracerSocket is the Unix socket on which the first process of a simulation reaches the tracer.
@@ -22,6 +24,9 @@ const (
 	OpRedirect = "redirect"
 )
 
+// OpHosts takes the text of /etc/hosts for the first process. It needs no sandbox.
+const OpHosts = "hosts"
+
 // CreateArgs describe a new sandbox. The tracer chooses its directories.
 type CreateArgs struct {
 	Spec
@@ -39,6 +44,20 @@ type StartArgs struct {
 	// Stdout and Stderr are descriptors of the caller.
 	Stdout int `json:"stdout"`
 	Stderr int `json:"stderr"`
+	// Container is nil for a program of this machine. Otherwise the process sees only the container,
+	// and Process has neither files nor a data directory. A command joins that of the last program.
+	Container *Container `json:"container,omitempty"`
+}
+
+// Container gives the processes of a sandbox the files, the user and the limits that a service has
+// on Docker.
+type Container struct {
+	// Service has the ID of its image, and lists its data among its volumes.
+	deploy.Service
+	// HostsFile is the text of /etc/hosts.
+	HostsFile string
+	// IsNew drops what earlier processes have written outside the volumes.
+	IsNew bool
 }
 
 // RedirectArgs replace the TCP connections that go to a listener in the sandbox, and not to the

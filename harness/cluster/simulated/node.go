@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/cluster/sandbox"
 	"github.com/raftcheck/raftcheck/harness/observe/antithesis"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/wire"
 	"github.com/raftcheck/raftcheck/harness/wire/relay"
 )
@@ -20,11 +21,17 @@ type node struct {
 	conn  net.Conn   // the sandbox exists while it is open
 	pipes *pod.Pipes // copy the node's output to its log; nil until that is open
 	relay relay.Relay
+	// container is nil if the node is a program of this machine.
+	container *container
 }
 
 // create has the tracer create the node's sandbox.
 func (n *node) create(ctx context.Context, spec cluster.Spec) (err error) {
-	if n.Log, err = pod.OpenLog(spec, n.ID()); err != nil {
+	logName := n.ID()
+	if c := n.container; c != nil && !c.isNode {
+		logName, spec.Lines = sut.NodeID(c.service.Name+".service"), nil
+	}
+	if n.Log, err = pod.OpenLog(spec, logName); err != nil {
 		return err
 	}
 	n.pipes = pod.NewPipes(n.Log)
@@ -81,8 +88,14 @@ func (n *node) Exec(ctx context.Context, s pod.Start, env map[string]string, out
 func (n *node) launch(
 	ctx context.Context, s pod.Start, env map[string]string, pipes *pod.Pipes,
 ) (err error) {
-	args := sandbox.StartArgs{Texts: s.Command.Files, IsCommand: pipes != n.pipes}
-	if args.Process, err = n.Process(s, env); err != nil {
+	args := sandbox.StartArgs{IsCommand: pipes != n.pipes}
+	if n.container != nil {
+		err = n.container.describe(&s, env, &args)
+	} else {
+		args.Texts = s.Command.Files
+		args.Process, err = n.Process(s, env)
+	}
+	if err != nil {
 		return err
 	}
 	for _, fd := range []*int{&args.Stdout, &args.Stderr} {
@@ -129,6 +142,9 @@ func (n *node) Limit(context.Context, cluster.Limits) error {
 
 // Wipe implements [pod.Runner].
 func (n *node) Wipe(ctx context.Context) error {
+	if n.container != nil {
+		n.container.image = ""
+	}
 	return n.Agent.Call(ctx, sandbox.OpWipe, nil, nil)
 }
 

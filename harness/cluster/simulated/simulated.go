@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -37,7 +38,10 @@ func Abilities() (all []wire.Ability) {
 var errNoLimits = errors.New("computing takes no time in the runtime sim")
 
 // Runtime starts clusters in the simulation of which this process is the first.
-type Runtime struct{}
+type Runtime struct {
+	// Images is nil if the nodes are programs of this machine.
+	Images *Images
+}
 
 var _ cluster.Runtime = Runtime{}
 
@@ -45,16 +49,16 @@ var _ cluster.Runtime = Runtime{}
 func (Runtime) Name() string { return rights.Simulated }
 
 // Check implements [cluster.Runtime].
-func (Runtime) Check(ctx context.Context) error { return Call(ctx, wire.OpPing, nil) }
+func (Runtime) Check(ctx context.Context) error { return Call(ctx, wire.OpPing, nil, nil) }
 
 // Call sends the tracer an op that is about no node, and decodes the result into out.
-func Call(ctx context.Context, op string, out any) error {
+func Call(ctx context.Context, op string, args, out any) error {
 	conn, err := dial(ctx)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	return wire.NewClient(conn, conn).Call(ctx, op, nil, out)
+	return wire.NewClient(conn, conn).Call(ctx, op, args, out)
 }
 
 func dial(ctx context.Context) (net.Conn, error) {
@@ -65,33 +69,52 @@ func dial(ctx context.Context) (net.Conn, error) {
 	return conn, nil
 }
 
-// Up implements [cluster.Runtime]. spec.Image is the name of a program that the tracer knows.
-func (Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
-	if err := local.CheckSpec(spec); err != nil {
+// Up implements [cluster.Runtime]. Without r.Images, spec.Image is the name of a program that the
+// tracer knows.
+func (r Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
+	check := local.CheckSpec
+	if r.Images != nil {
+		check = local.CheckNamespaces
+	}
+	if err := check(spec); err != nil {
 		return nil, err
 	}
 	c := &simulatedCluster{Set: pod.NewSet(spec, sandbox.Subnet())}
-	for _, p := range c.All() {
+	if err := c.up(ctx, spec, r.Images); err != nil {
+		err = c.Refused(ctx).Explain(fmt.Errorf("bring up run %s: %w", spec.Run, err))
+		return nil, errors.Join(err, c.Down(ctx))
+	}
+	return c, nil
+}
+
+func (c *simulatedCluster) up(ctx context.Context, spec cluster.Spec, images *Images) error {
+	for _, p := range slices.Concat(c.All(), c.Services()) {
 		n := &node{Pod: p}
 		p.Runner, c.nodes = n, append(c.nodes, n)
 	}
-	err := pod.Each(ctx, c.All(), func(ctx context.Context, p *pod.Pod) error {
-		return p.Runner.(*node).create(ctx, spec)
-	})
-	if err == nil {
-		err = pod.Each(ctx, c.Pods(c.Nodes()...),
-			func(ctx context.Context, p *pod.Pod) error { return p.Boot(ctx) })
+	if images != nil {
+		if err := c.assignContainers(ctx, spec, images); err != nil {
+			return err
+		}
 	}
+	err := pod.Each(ctx, slices.Concat(c.All(), c.Services()),
+		func(ctx context.Context, p *pod.Pod) error { return p.Runner.(*node).create(ctx, spec) })
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("bring up run %s: %w", spec.Run, err), c.Down(ctx))
+		return err
 	}
-	return c, nil
+	return pod.Each(ctx, append(c.Pods(c.Nodes()...), c.Services()...),
+		func(ctx context.Context, p *pod.Pod) error {
+			if images != nil {
+				return p.Runner.(*node).container.boot(ctx)
+			}
+			return p.Boot(ctx)
+		})
 }
 
 // simulatedCluster implements [cluster.Managed].
 type simulatedCluster struct {
 	*pod.Set
-	nodes []*node // including spares
+	nodes []*node // including spares, and then the other services
 	down  sync.Once
 }
 

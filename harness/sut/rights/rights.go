@@ -27,9 +27,11 @@ type Set struct {
 	// RealLoad says that the nodes use the CPUs, memory and disks of a machine as they would in
 	// production, so that their usage and their waits are worth measuring.
 	RealLoad bool
-	// HostPrograms says that the nodes are programs of this machine, and can read its files. An image
-	// is then the path of a program.
+	// HostPrograms says that the nodes can be programs of this machine, which can read its files. The
+	// path of such a program may stand for an image.
 	HostPrograms bool
+	// Images says that the nodes can come from the images of a Docker engine.
+	Images bool
 }
 
 // For returns the rights on a cluster that raftcheck starts, and none on any other.
@@ -49,6 +51,7 @@ func On(runtime string) Set {
 	s.RealTime = runtime != Simulated
 	s.RealLoad = runtime != Simulated && runtime != "fake"
 	s.HostPrograms = runtime == Simulated || runtime == "local"
+	s.Images = runtime == Simulated || runtime == "docker"
 	return s
 }
 

@@ -74,8 +74,9 @@ func (tr *tracer) serveAgents(listener int) {
 			check(err)
 			a := &agent{tracer: tr, fd: fd}
 			a.ops = map[string]op{sandbox.OpCreate: atOnce(a.create), OpTrail: query(tr.trail),
-				OpServing:   command(func(any) { tr.isServing = true }),
-				wire.OpPing: query(func() wire.Hello { return wire.Hello{Version: wire.Version} })}
+				sandbox.OpHosts: command(tr.setHosts),
+				OpServing:       command(func(any) { tr.isServing = true }),
+				wire.OpPing:     query(func() wire.Hello { return wire.Hello{Version: wire.Version} })}
 			a.watch = tr.poller.add(fd, unix.EPOLLIN, a.onEvents)
 		}
 	})

@@ -54,6 +54,7 @@ func (m *machine) processOps() map[string]op {
 		}),
 		sandbox.OpWipe: atOnce(func(any) (any, error) {
 			m.written = nil
+			m.wipeVolumes()
 			return nil, m.disk.Wipe()
 		}),
 		wire.OpState: query(m.state), wire.OpSignal: later(m.signalAll),
@@ -71,6 +72,11 @@ func (m *machine) startJob(args sandbox.StartArgs) (id int, err error) {
 		return 0, err
 	}
 	m.written = args.Texts
+	if args.Container != nil && !args.IsCommand {
+		if err := m.replaceContainer(args.Container); err != nil {
+			return 0, err
+		}
+	}
 	streams := []int{m.home.null}
 	for _, fd := range []int{args.Stdout, args.Stderr} {
 		file := must(unix.PidfdGetfd(m.main.pidfd, fd, 0))

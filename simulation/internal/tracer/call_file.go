@@ -128,8 +128,9 @@ func (t *thread) open() result {
 	return made
 }
 
-// stat makes the call, and replaces what would differ between two simulations. All files are as old
-// as the simulation, and belong to the caller.
+// stat makes the call, and replaces what would differ between two simulations. Outside containers,
+// all files belong to the caller. They are as old as the simulation, except for those of an image:
+// Python would compile its libraries again.
 func (t *thread) stat(addr uint64) {
 	const blockSize, sectorSize = 4096, 512
 	if t.make() != 0 {
@@ -143,10 +144,15 @@ func (t *thread) stat(addr uint64) {
 	if st.Mode&unix.S_IFMT == unix.S_IFDIR {
 		st.Size = blockSize
 	}
-	st.Dev, st.Ino, st.Uid, st.Gid, st.Blksize = 1, t.inodes[id], t.user, t.user, blockSize
+	st.Dev, st.Ino, st.Blksize = 1, t.inodes[id], blockSize
 	st.Blocks = (st.Size + blockSize - 1) / blockSize * (blockSize / sectorSize)
-	start := unix.NsecToTimespec(t.cfg.Start.UnixNano())
-	st.Atim, st.Mtim, st.Ctim = start, start, start
+	changed := unix.NsecToTimespec(t.cfg.Start.UnixNano())
+	if t.container == nil {
+		st.Uid, st.Gid = t.user, t.user
+	} else if st.Mode&unix.S_IFMT == unix.S_IFREG && st.Ctim.Nano() < t.home.builtAt.UnixNano() {
+		changed = st.Mtim
+	}
+	st.Atim, st.Mtim, st.Ctim = changed, changed, changed
 	tracee.Store(&t.Thread, addr, st)
 }
 

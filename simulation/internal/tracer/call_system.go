@@ -39,8 +39,11 @@ func (t *thread) systemCall() (result, bool) {
 	case unix.SYS_GETPRIORITY:
 		return defaultPriority, true
 	case unix.SYS_SCHED_SETAFFINITY, unix.SYS_SETPRIORITY, unix.SYS_SCHED_GETSCHEDULER,
-		unix.SYS_SCHED_SETSCHEDULER, unix.SYS_SCHED_SETPARAM, unix.SYS_IOPRIO_GET, unix.SYS_IOPRIO_SET,
-		unix.SYS_GETGROUPS:
+		unix.SYS_SCHED_SETSCHEDULER, unix.SYS_SCHED_SETPARAM, unix.SYS_IOPRIO_GET, unix.SYS_IOPRIO_SET:
+	case unix.SYS_GETGROUPS:
+		if t.container != nil { // otherwise they are those of raftcheck's user
+			return passed, true
+		}
 	default:
 		return 0, false
 	}

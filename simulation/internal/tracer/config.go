@@ -30,6 +30,8 @@ type Config struct {
 	Main   Main
 	// Programs has the files of the programs that sandboxes may name.
 	Programs map[string]string
+	// ImagesDir has a directory with the files of each image that containers may name.
+	ImagesDir string
 	// MaxSpin bounds the real CPU time of a thread while almost no virtual time passes.
 	MaxSpin time.Duration
 	// Interrupt repeats [Trail.Interrupt]. It may be nil.

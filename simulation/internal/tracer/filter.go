@@ -40,6 +40,7 @@ func harmlessCalls() []uint32 {
 		unix.SYS_FCHOWN, unix.SYS_FCHOWNAT, unix.SYS_UTIME, unix.SYS_UTIMES, unix.SYS_UTIMENSAT,
 		unix.SYS_GETXATTR, unix.SYS_LGETXATTR, unix.SYS_FGETXATTR, unix.SYS_LISTXATTR,
 		unix.SYS_LLISTXATTR, unix.SYS_FLISTXATTR, unix.SYS_SETXATTR, unix.SYS_FSETXATTR,
+		unix.SYS_LSETXATTR, unix.SYS_REMOVEXATTR, unix.SYS_LREMOVEXATTR, unix.SYS_FREMOVEXATTR,
 		// Directories.
 		unix.SYS_GETDENTS, unix.SYS_GETDENTS64, unix.SYS_GETCWD, unix.SYS_CHDIR, unix.SYS_FCHDIR,
 		unix.SYS_MKDIR, unix.SYS_MKDIRAT, unix.SYS_RMDIR, unix.SYS_UNLINK, unix.SYS_UNLINKAT,
@@ -55,7 +56,7 @@ func absentCalls() []uint32 {
 		unix.SYS_IO_SETUP, unix.SYS_MEMBARRIER, unix.SYS_STATX, unix.SYS_OPENAT2, unix.SYS_EPOLL_PWAIT2,
 		unix.SYS_PREADV2, unix.SYS_PWRITEV2, unix.SYS_FCHMODAT2, unix.SYS_GET_MEMPOLICY,
 		unix.SYS_SET_MEMPOLICY, unix.SYS_MBIND, unix.SYS_PERF_EVENT_OPEN, unix.SYS_SCHED_GETATTR,
-		unix.SYS_PKEY_ALLOC}
+		unix.SYS_PKEY_ALLOC, unix.SYS_KEYCTL, unix.SYS_ADD_KEY, unix.SYS_REQUEST_KEY}
 }
 
 // copyingCalls fail as for a file that does not support them. Programs then copy by themselves.

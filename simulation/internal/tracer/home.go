@@ -4,10 +4,12 @@ package tracer
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -23,7 +25,7 @@ const (
 	pairSocket  = homeDir + "/pairs"
 	agentSocket = homeDir + "/agents"
 	// vdsoInside is where programs see vdsoFile.
-	vdsoInside = sandbox.Dir + "/vdso"
+	vdsoInside = "/dev/vdso"
 )
 
 // The personality of all programs: they get the same addresses each time, and the kernel does not
@@ -32,9 +34,18 @@ const addrNoRandomize, stickyTimeouts = 0x40000, 0x4000000
 
 // home holds what the tracer needs in its own namespaces.
 type home struct {
-	namespaces []int
-	// pairListener listens on pairSocket, and null is /dev/null.
-	pairListener, null int
+	// namespaces has them by name, and self is its thread's directory in /proc.
+	namespaces map[string]int
+	self       int
+	// pairListener listens on pairSocket, null is /dev/null, and silent a pipe without data or end.
+	pairListener, null, silent int
+	// builtAt is the real time. The files of images are older.
+	builtAt time.Time
+}
+
+// openNamespace opens a namespace in which the tracer's thread is now.
+func (h *home) openNamespace(name string) int {
+	return must(unix.Openat(h.self, "ns/"+name, unix.O_RDONLY|unix.O_CLOEXEC, 0))
 }
 
 // moveIn prepares the tracer's process and thread, from which all programs inherit.
@@ -42,11 +53,15 @@ func (tr *tracer) moveIn() {
 	check(sandbox.Isolate())
 	check(unix.Mount("raftcheck", homeDir, "tmpfs", 0, ""))
 	check(unix.Unshare(unix.CLONE_FS)) // or else the thread cannot change its mount namespace
+	tr.home = home{namespaces: map[string]int{}, builtAt: time.Now(),
+		self: must(unix.Open("/proc/thread-self", unix.O_PATH|unix.O_CLOEXEC, 0))}
 	for _, name := range []string{"pid", "ipc", "uts", "net", "mnt"} {
-		tr.home.namespaces = append(tr.home.namespaces,
-			must(unix.Open("/proc/thread-self/ns/"+name, unix.O_RDONLY|unix.O_CLOEXEC, 0)))
+		tr.home.namespaces[name] = tr.home.openNamespace(name)
 	}
 	tr.shared = must(vdso.Create(vdsoFile))
+	var ends [2]int
+	check(errors.Join(os.Chmod(vdsoFile, 0o666), unix.Pipe2(ends[:], unix.O_CLOEXEC)))
+	tr.home.silent = ends[0]
 	tr.home.pairListener = listen(pairSocket)
 	tr.home.null = must(unix.Open(os.DevNull, unix.O_RDWR|unix.O_CLOEXEC, 0))
 	tr.serveAgents(listen(agentSocket))
@@ -99,6 +114,12 @@ func (tr *tracer) startMain(stdout, stderr io.Writer) {
 		tr.pipeTo(stderr)}
 	tr.main = must(m.start(sandbox.Process{Program: sandbox.ProgramPath(false), Argv: main.Argv,
 		Env: main.Env, DataDir: main.DirInside}, streams, nil))
+}
+
+// setHosts replaces /etc/hosts for the first process.
+func (tr *tracer) setHosts(text string) {
+	root := fmt.Sprintf("/proc/%d/root", tr.main.init.pid)
+	check(os.WriteFile(root+sandbox.Dir+"/hosts", []byte(text), 0o644))
 }
 
 // pipeTo returns the write end of a pipe whose data goes to w. The tracer empties the pipe before

@@ -41,6 +41,9 @@ type machine struct {
 	init *process
 	// inet is a socket in its network namespace, for questions about its devices.
 	inet int
+	// container is nil unless it runs an image, and root is where that is mounted.
+	container *container
+	root      string
 
 	host            *network.Host
 	wall, monotonic *world.Clock
@@ -91,7 +94,8 @@ func (tr *tracer) newMachine(args sandbox.CreateArgs, dataDir string) (*machine,
 func (m *machine) build(spec sandbox.Spec, addr netip.Addr) error {
 	defer m.goHome()
 	check(unix.Unshare(machineNamespaces))
-	init := m.adopt(must(fork("/proc/self/exe", "/", sandbox.Process{Argv: []string{"init"}}, nil)))
+	init := m.adopt(must(fork("/proc/self/exe", "/", sandbox.Process{Argv: []string{"init"}}, nil,
+		nil)))
 	m.init = init.process
 	defer init.Patch(init.Regs.Rip, syscallCode)()
 	// With SIG_IGN for SIGCHLD, the kernel removes the orphans that have ended.
@@ -158,6 +162,8 @@ func (m *machine) remove() {
 	m.skipLogs()
 	m.forgetFiles(m.init.pid)
 	m.kill(m.init)
+	m.dropContainer(false)
+	maps.DeleteFunc(m.volumes, func(_ string, v *volume) bool { return v.users[0] == m })
 	check(errors.Join(unix.Close(m.inet), unix.Unmount(m.dir, unix.MNT_DETACH)))
 }
 

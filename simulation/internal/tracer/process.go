@@ -73,10 +73,13 @@ func statusOf(id int) map[string]string {
 	return fields
 }
 
-// fork starts a program in the namespaces of the tracer's thread. It stops before it begins.
-func fork(program, workDir string, spec sandbox.Process, streams []int) (int, error) {
+// fork starts a program in the namespaces of the tracer's thread. It stops before it begins. user is
+// nil for the tracer's own.
+func fork(
+	program, workDir string, spec sandbox.Process, streams []int, user *syscall.Credential,
+) (int, error) {
 	attr := &syscall.ProcAttr{Dir: workDir, Env: spec.Env,
-		Sys: &syscall.SysProcAttr{Ptrace: true, Setsid: true}}
+		Sys: &syscall.SysProcAttr{Ptrace: true, Setsid: true, Credential: user}}
 	for _, fd := range streams {
 		attr.Files = append(attr.Files, uintptr(fd))
 	}
@@ -99,6 +102,9 @@ func (m *machine) adopt(id int) *thread {
 // forkInside is [fork] for a process of the machine, which gets no privileges.
 func (m *machine) forkInside(spec sandbox.Process, streams []int) (int, error) {
 	const noRoot = 1 // SECBIT_NOROOT: the user 0 gains nothing by executing a program
+	if m.container != nil {
+		return m.container.fork(m, spec, streams)
+	}
 	m.enter()
 	defer m.goHome()
 	program, workDir, err := spec.Enter(sandbox.Data)
@@ -107,7 +113,7 @@ func (m *machine) forkInside(spec sandbox.Process, streams []int) (int, error) {
 	}
 	check(unix.Prctl(unix.PR_SET_SECUREBITS, noRoot, 0, 0, 0))
 	defer func() { check(unix.Prctl(unix.PR_SET_SECUREBITS, 0, 0, 0, 0)) }()
-	return fork(program, workDir, spec, streams)
+	return fork(program, workDir, spec, streams, nil)
 }
 
 // start starts a program with three streams. j is nil for the first process of the simulation.
@@ -120,6 +126,9 @@ func (m *machine) start(spec sandbox.Process, streams []int, j *job) (*process, 
 	t.job, m.processes = j, append(m.processes, t.process)
 	t.prepareImage(func(at uint64) {
 		t.mustInject(at, unix.SYS_PRCTL, unix.PR_SET_TSC, unix.PR_TSC_SIGSEGV)
+		if m.container != nil {
+			m.container.confine(t, at)
+		}
 		t.addFilter(at, baseFilter())
 	})
 	t.makeRunnable()

@@ -37,6 +37,7 @@ type tracer struct {
 	// machinesNamed counts the machines that have had each name.
 	machinesNamed map[string]int
 	threads       map[int]*thread
+	volumes       map[string]*volume // by name
 	// pairs has the descriptors that the tracer emulates, by the inodes of the programs' ends.
 	pairs map[uint64]emulated
 	// isKilling says that processes may end with SIGKILL. At other times it comes from outside.
@@ -76,7 +77,7 @@ func Run(cfg Config, interrupt *atomic.Int32, stdout, stderr io.Writer) (res Res
 	runtime.LockOSThread()
 	tr := &tracer{cfg: cfg, world: world.New(cfg.Seed), machinesNamed: map[string]int{},
 		threads: map[int]*thread{}, pairs: map[uint64]emulated{}, buffer: make([]byte, 256<<10),
-		needlessFiles: map[string]bool{}}
+		needlessFiles: map[string]bool{}, volumes: map[string]*volume{}}
 	defer func() {
 		switch p := recover().(type) {
 		case nil:

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 	"github.com/raftcheck/raftcheck/harness/nodelog/logalarm"
 	"github.com/raftcheck/raftcheck/harness/nodelog/logtimes"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -245,3 +246,6 @@ func (l *Log) lineAfter(offset int64) (int64, error) {
 	}
 	return offset, nil
 }
+
+// LastLines returns the last lines of the file.
+func (l *Log) LastLines() []string { return logexcerpt.ReadLastLines(l.path) }

@@ -10,7 +10,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/faultinfo/action"
 	"github.com/raftcheck/raftcheck/harness/faultinfo/crashstate"
-	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 	"github.com/raftcheck/raftcheck/harness/observe/coverage"
 	"github.com/raftcheck/raftcheck/harness/observe/footprint"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -145,7 +144,7 @@ func (p *Pod) beginIncarnation() (previous, next *incarnation) {
 	defer p.mu.Unlock()
 	previous = p.current
 	if previous != nil && !previous.reportedExit.Actions.Killed {
-		previous.lastLines = logexcerpt.ReadLastLines(p.Log.path)
+		previous.lastLines = p.Log.LastLines()
 	}
 	p.current = &incarnation{actions: cluster.Actions{MemoryLimited: p.memoryLimited},
 		ended: make(chan struct{}), previous: previous, onDamagedFiles: p.HasDamagedDisk()}

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 func see(what ...any) { fmt.Println(append([]any{"sees"}, what...)...) }
@@ -37,12 +39,19 @@ func main() {
 	groups, _ := os.Getgroups()
 	stdin, _ := os.Stdin.Stat()
 	see(os.Args, dir, "user", os.Getuid(), os.Getgid(), groups, "stdin", stdin.Mode().Type())
-	see("domain", strings.TrimSpace(read("/proc/sys/kernel/domainname")))
+	var names unix.Utsname
+	var capabilities [2]unix.CapUserData
+	var files unix.Rlimit
+	unix.Uname(&names)
+	unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &capabilities[0])
+	unix.Getrlimit(unix.RLIMIT_NOFILE, &files)
+	see("domain", unix.ByteSliceToString(names.Domainname[:]), "may", capabilities[0].Effective,
+		"open", min(files.Max, 1000))
 	for _, v := range slices.Sorted(slices.Values(os.Environ())) {
 		// The default host name and the addresses are the run's own, and so are the paths for coverage
-		// and the options of sanitizers.
+		// and assertions, and the options of sanitizers.
 		name, value, _ := strings.Cut(v, "=")
-		if !slices.Contains([]string{"HOSTNAME", "IP", "NET"}, name) &&
+		if !slices.Contains([]string{"HOSTNAME", "IP", "NET", "ANTITHESIS_SDK_LOCAL_OUTPUT"}, name) &&
 			!strings.HasPrefix(value, "/.raftcheck-coverage") &&
 			!strings.HasSuffix(value, "log_path=stderr") {
 			see(v)
@@ -58,7 +67,9 @@ func main() {
 	for _, name := range append(strings.Fields(os.Getenv("PEERS")), host) {
 		see("a reverse lookup leads back:", resolvesBack(name))
 	}
-	seeProcess()
+	if read("/proc/self/status") != "" { // a simulation lacks it, and ptrace
+		seeProcess()
+	}
 	seeFiles("/m")
 	seeFiles("/run/secrets")
 	seeFiles("/dev/shm")
@@ -69,10 +80,22 @@ func main() {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGTERM)
 	see("no more")
+	if os.Args[1] == "plain" {
+		go callStore()
+	}
 	select {
 	case s := <-signals:
 		see("the signal", s) // this becomes a part of the next report
 	case <-time.After(10 * time.Minute):
+	}
+}
+
+// callStore sends packets for a partition to drop.
+func callStore() {
+	if conn, err := net.Dial("udp", "store:9"); err == nil {
+		for range time.Tick(100 * time.Millisecond) {
+			conn.Write([]byte("hello"))
+		}
 	}
 }
 
@@ -89,7 +112,7 @@ func seeProcess() {
 	dir := fmt.Sprint("/proc/", child.Process.Pid)
 	inherited := regexp.MustCompile(`(?m)^(Max|Cap|Sig(Blk|Ign)|Umask|NoNewPrivs|Seccomp:).*`)
 	for _, line := range inherited.FindAllString(read(dir+"/limits")+read(dir+"/status"), -1) {
-		see(strings.Fields(line))
+		see("in /proc", strings.Fields(line))
 	}
 	child.Process.Kill()
 	child.Wait()
