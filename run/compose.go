@@ -18,7 +18,7 @@ func (s *Spec) ComposeNotes() (notes []string) {
 }
 
 // differences says how a node's environment differs from that of "docker run", or returns "".
-// TestContainersAreAsComposeStartsThem shows that there are no other differences for images.
+// TestContainersAreAsComposeStartsThem shows that there are no other differences on Docker.
 func differences(r rights.Set, usesImages bool) string {
 	switch {
 	case usesImages && r.RealTime:

@@ -58,8 +58,8 @@ func (e *end) unpack(dir string) error {
 	return err
 }
 
-// Host carries out one simulation for [RunOn], with a directory below tempDir. argv is as for [Run].
-// Host returns when its input ends, and the process must then exit, which ends the simulation.
+// Host carries out one simulation for [RunOn], with a directory below tempDir. argv is as for
+// [Run]. Host returns when its input ends; the process must then exit, which ends the simulation.
 func Host(argv []string, tempDir string, in io.Reader, out io.Writer) error {
 	interrupt, gone := make(chan syscall.Signal, 1), make(chan struct{})
 	cfg, err := readInput(in, func(s syscall.Signal) { interrupt <- s }, func() { close(gone) })

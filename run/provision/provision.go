@@ -188,7 +188,8 @@ func IsProgram(image, runtime string) bool {
 // isPath reports whether a regular file has a name, or no image can have it.
 func isPath(name string) bool {
 	info, err := os.Stat(name)
-	return err == nil && info.Mode().IsRegular() || strings.HasPrefix(name, ".") || filepath.IsAbs(name)
+	return err == nil && info.Mode().IsRegular() ||
+		strings.HasPrefix(name, ".") || filepath.IsAbs(name)
 }
 
 // source returns where the nodes of the request come from, see [SourceOf].
@@ -242,7 +243,8 @@ func (q Request) checkNamespaces(ctx context.Context) error {
 // preparePrograms prepares nodes that are programs of this machine.
 func (q Request) preparePrograms(ctx context.Context) (*Ready, error) {
 	key := [2]buildKey{q.keyOf(q.source()), q.keyOf(sut.Source{Binary: q.UpgradeBuild})}
-	r, err := cached(q.BuildCache, key, func() (*Ready, error) { return q.prepare(ctx, localBuilder{}) })
+	r, err := cached(q.BuildCache, key,
+		func() (*Ready, error) { return q.prepare(ctx, localBuilder{}) })
 	if err != nil {
 		return nil, err
 	}

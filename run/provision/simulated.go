@@ -38,8 +38,8 @@ func (q Request) openSimulated(ctx context.Context) (*Ready, error) {
 	return r, err
 }
 
-// UsesImages reports whether the nodes come from images. A simulation runs a program on this machine
-// if that can create namespaces, and otherwise makes an image of it for a [docker.Simulator].
+// UsesImages reports whether the nodes come from images. A simulation runs a program on this
+// machine if that can create namespaces, and otherwise makes an image of it.
 func (q Request) UsesImages(ctx context.Context) bool {
 	if r := rights.On(q.Runtime); !r.Images || !r.HostPrograms || q.needsImages() {
 		return r.Images
@@ -100,13 +100,16 @@ type simulatorKey string
 
 // Simulator returns a container that has the images of r.Simulated, and stays until m is closed.
 // command is as for [docker.Runtime.StartSimulator].
-func (m *Machine) Simulator(ctx context.Context, r *Ready, command string) (*docker.Simulator, error) {
+func (m *Machine) Simulator(
+	ctx context.Context, r *Ready, command string,
+) (*docker.Simulator, error) {
 	s, err := cached(m.cache(), simulatorKey(r.DriverImage), func() (*docker.Simulator, error) {
 		engine, err := m.connect(ctx, nil) // it closes with m
 		if err != nil {
 			return nil, err
 		}
-		s, err := docker.New(engine, docker.Config{DriverImage: r.DriverImage}).StartSimulator(ctx, command)
+		rt := docker.New(engine, docker.Config{DriverImage: r.DriverImage})
+		s, err := rt.StartSimulator(ctx, command)
 		if err == nil {
 			m.simulators.Store(s, true)
 		}

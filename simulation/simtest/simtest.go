@@ -39,7 +39,8 @@ func Main(m *testing.M) {
 // IsInside reports whether this process is the first of a simulation.
 func IsInside() bool { return os.Args[0] == insideName }
 
-// Config returns a simulation in which the top-level test of t runs again. It skips t if there can be none.
+// Config returns a simulation in which the top-level test of t runs again. It skips t if there
+// can be none.
 func Config(t *testing.T, seed uint64) simulation.Config {
 	t.Helper()
 	if info, _ := debug.ReadBuildInfo(); slices.Contains(info.Settings,

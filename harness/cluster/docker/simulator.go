@@ -121,8 +121,9 @@ func (s *Simulator) copyImage(ctx context.Context, imageID string) (err error) {
 	}()
 	var dir bytes.Buffer
 	w, options := tar.NewWriter(&dir), dockercontainer.CopyToContainerOptions{}
-	if err := errors.Join(w.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: imageID, Mode: 0o755}),
-		w.Close(), e.cli.CopyToContainer(ctx, s.id, SimulatorDir, &dir, options)); err != nil {
+	header := &tar.Header{Typeflag: tar.TypeDir, Name: imageID, Mode: 0o755}
+	if err := errors.Join(w.WriteHeader(header), w.Close(),
+		e.cli.CopyToContainer(ctx, s.id, SimulatorDir, &dir, options)); err != nil {
 		return err
 	}
 	files, err := e.cli.ContainerExport(ctx, source)

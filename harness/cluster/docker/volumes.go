@@ -100,7 +100,8 @@ func (c *dockerCluster) servicesMounting(name string) (all []*serviceInstance) {
 // sharedPaths returns the paths at which a service mounts volumes that other services mount too. It
 // omits volumes that all services mount read-only.
 func (c *dockerCluster) sharedPaths(s deploy.Service) (paths []string) {
-	for _, v := range append(services.VolumesOf(s, nil), deploy.Volume{Name: s.DataVolume, Path: s.Data}) {
+	data := deploy.Volume{Name: s.DataVolume, Path: s.Data}
+	for _, v := range append(services.VolumesOf(s, nil), data) {
 		canWrite := func(svc *serviceInstance) bool {
 			return svc.DataVolume == v.Name || slices.ContainsFunc(svc.Volumes,
 				func(mounted deploy.Volume) bool { return mounted.Name == v.Name && !mounted.ReadOnly })

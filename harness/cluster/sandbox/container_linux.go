@@ -38,10 +38,11 @@ func MountLayer(image, dir string) (root string, err error) {
 	// With xino, a directory keeps its inode number when the kernel drops it from its cache.
 	options := fmt.Sprintf("lowerdir=%s,upperdir=%s/upper,workdir=%[2]s/work,xino=on",
 		strings.ReplaceAll(image, ":", `\:`), dir)
-	if err = errors.Join(err, unix.Mount("raftcheck", dir+"/root", "overlay", 0, options)); err != nil {
+	root = filepath.Join(dir, "root")
+	if err = errors.Join(err, unix.Mount("raftcheck", root, "overlay", 0, options)); err != nil {
 		return "", fmt.Errorf("mount the files of an image: %w", err)
 	}
-	return dir + "/root", nil
+	return root, nil
 }
 
 // Enter gives this thread a new mount namespace with only the container's files, and returns the
@@ -56,7 +57,7 @@ func (c *Container) Enter(parts ContainerParts) (u User, err error) {
 		if volumes[v.Path], err = Detach(parts.Volumes[v.Name]); err != nil {
 			return u, err
 		}
-		defer unix.Close(volumes[v.Path])
+		defer func() { err = errors.Join(err, unix.Close(volumes[v.Path])) }()
 	}
 	if err := c.changeRoot(parts); err != nil {
 		return u, err
@@ -134,8 +135,8 @@ func mountTmpfs(target, options string) error {
 	return nil
 }
 
-// mountVolumes mounts the volumes and the temporary file systems, the outer ones first. detached has
-// the volumes by their paths.
+// mountVolumes mounts the volumes and the temporary file systems, the outer ones first. detached
+// has the volumes by their paths.
 func (c *Container) mountVolumes(detached map[string]int, u User) error {
 	paths := slices.AppendSeq(slices.Collect(maps.Keys(c.Tmpfs)), maps.Keys(detached))
 	for _, path := range slices.Sorted(slices.Values(paths)) {
@@ -175,9 +176,9 @@ func (c *Container) protect() error {
 			paths = append(paths, v.Path)
 		}
 	}
+	readOnly := &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY}
 	for _, path := range paths {
-		err := unix.MountSetattr(unix.AT_FDCWD, path, 0, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
-		if err != nil {
+		if err := unix.MountSetattr(unix.AT_FDCWD, path, 0, readOnly); err != nil {
 			return &fs.PathError{Op: "make read-only", Path: path, Err: err}
 		}
 	}

@@ -25,8 +25,8 @@ type ownedFile struct {
 	owner
 }
 
-// mountNewVolume mounts a volume for a new container. If the volume is empty, it gets its own files,
-// or else those that the image has at its path. As on Docker, it then belongs to the user.
+// mountNewVolume mounts a volume for a new container. If the volume is empty, it gets its own
+// files, or else those that the image has at its path. As on Docker, it then belongs to the user.
 func mountNewVolume(v deploy.Volume, detached int, user owner) error {
 	var first []ownedFile
 	own := deploy.FilesAt(v.Path, v.Files)

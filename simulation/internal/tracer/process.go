@@ -73,8 +73,8 @@ func statusOf(id int) map[string]string {
 	return fields
 }
 
-// fork starts a program in the namespaces of the tracer's thread. It stops before it begins. user is
-// nil for the tracer's own.
+// fork starts a program in the namespaces of the tracer's thread. It stops before it begins. user
+// is nil for the tracer's own.
 func fork(
 	program, workDir string, spec sandbox.Process, streams []int, user *syscall.Credential,
 ) (int, error) {
