@@ -67,7 +67,7 @@ func (m *machine) standInFor(path string, file int) string {
 	case "/proc/loadavg":
 		return "0.00 0.00 0.00 1/1 1\n"
 	case "/proc/uptime":
-		return fmt.Sprintf("%.2f %[1].2f\n", m.monotonic.Read().Seconds())
+		return fmt.Sprintf("%.2f 0.00\n", m.monotonic.Read().Seconds())
 	case "/proc/meminfo":
 		return fmt.Sprintf("MemTotal: %d kB\nMemFree: %d kB\nMemAvailable: %[2]d kB\nBuffers: 0 kB\n"+
 			"Cached: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n", memoryBytes>>10, freeBytes>>10)
