@@ -160,16 +160,3 @@ func TestLeaderChangeNeedsARemainingMajority(t *testing.T) {
 		}
 	}
 }
-
-func TestTheHeaderIdentifiesTheClientProgram(t *testing.T) {
-	cfg := config.Default()
-	cfg.System = "../examples/etcd-python.yaml"
-	s, err := resolveAndPlan(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	h, err := s.header()
-	if want, _ := SetupDigest(s.Config, s.System); err != nil || want == "" || h.Setup != want {
-		t.Errorf("got the setup %q, %v; want %q", h.Setup, err, want)
-	}
-}

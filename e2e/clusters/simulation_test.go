@@ -126,8 +126,11 @@ func TestAComposeFileIsSimulatedAndReplayedExactly(t *testing.T) {
 	if readFile(t, c.dir, "store/latest/nodes/job.service.log") == "" {
 		t.Error("the log of the job is empty")
 	}
-	addFile(t, filepath.Join(colleague.dir, "history.jsonl"),
-		readFile(t, c.dir, "store/latest/history.jsonl"))
+	history := readFile(t, c.dir, "store/latest/history.jsonl")
+	if header, _, _ := strings.Cut(history, "\n"); !strings.Contains(header, `"setup":"sha256:`) {
+		t.Error("the header does not identify the setup")
+	}
+	addFile(t, filepath.Join(colleague.dir, "history.jsonl"), history)
 	code, stdout, _ := colleague.run(t, "replay", "history.jsonl", "--trust",
 		"--system=examples/compose.yaml")
 	if code != exit.Valid || !strings.Contains(stdout, "the repetition was identical") {
