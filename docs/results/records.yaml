@@ -134,6 +134,21 @@
       count: 0
       of: 94
       note: all runs were VALID; not held out
+    - what: raftnode, `test --runtime sim --nodes 3 --rate 30 --time-limit 10s` with seeds from 1
+      commit: 3352b155
+      count: 0
+      of: 500
+      note: all runs were VALID
+    - what: etcd 3.7.4, the same with `--system etcd`
+      commit: 3352b155
+      count: 0
+      of: 150
+      note: all runs were VALID
+    - what: the job board, the same with `--system examples/jobboard.yaml` and no time limit
+      commit: 3352b155
+      count: 0
+      of: 150
+      note: all runs were VALID
 
 - block: public-inputs
   head: [new public inputs, handled correctly]
